@@ -80,22 +80,21 @@ public final class LocalMesh extends RealMesh {
   public static LocalMesh unpack(Checkout checkout, Path archive, int nodes, PortPlan ports)
       throws IOException, InterruptedException {
     LocalMesh mesh = new LocalMesh(checkout, checkout.launcher(), ports);
-    return mesh.setUp(
-        () -> {
-          Directories.unpack(archive, mesh.directory());
-          List<String> seeds = new ArrayList<>();
-          for (int i = 1; i <= nodes; i++) {
-            seeds.add("127.0.0.1:" + ports.mesh(i));
-          }
-          for (int i = 1; i <= nodes; i++) {
-            NodeProcess node = mesh.addNode();
-            node.setEnvironment("RHIZOME_API_PORT", Integer.toString(ports.api(i)));
-            node.setEnvironment("RHIZOME_HTTP_PORT", Integer.toString(ports.http(i)));
-            node.setEnvironment("RHIZOME_MESH_PORT", Integer.toString(ports.mesh(i)));
-            node.setEnvironment("RHIZOME_SEEDS", String.join(",", seeds));
-          }
-          return mesh;
-        });
+    return mesh.setUp(() -> {
+      Directories.unpack(archive, mesh.directory());
+      List<String> seeds = new ArrayList<>();
+      for (int i = 1; i <= nodes; i++) {
+        seeds.add("127.0.0.1:" + ports.mesh(i));
+      }
+      for (int i = 1; i <= nodes; i++) {
+        NodeProcess node = mesh.addNode();
+        node.setEnvironment("RHIZOME_API_PORT", Integer.toString(ports.api(i)));
+        node.setEnvironment("RHIZOME_HTTP_PORT", Integer.toString(ports.http(i)));
+        node.setEnvironment("RHIZOME_MESH_PORT", Integer.toString(ports.mesh(i)));
+        node.setEnvironment("RHIZOME_SEEDS", String.join(",", seeds));
+      }
+      return mesh;
+    });
   }
 
   private interface CommandLine {
@@ -112,14 +111,13 @@ public final class LocalMesh extends RealMesh {
     words.addAll(List.of("--mesh-port", String.valueOf(ports.mesh())));
     words.addAll(List.of("--port-step", String.valueOf(ports.step())));
     words.add(directory().toString());
-    return setUp(
-        () -> {
-          commandLine.run(words.toArray(String[]::new)).orThrow();
-          for (int i = 1; i <= count; i++) {
-            addNode();
-          }
-          return this;
-        });
+    return setUp(() -> {
+      commandLine.run(words.toArray(String[]::new)).orThrow();
+      for (int i = 1; i <= count; i++) {
+        addNode();
+      }
+      return this;
+    });
   }
 
   private NodeProcess addNode() {

@@ -60,13 +60,10 @@ public final class SteadyLoad implements AutoCloseable {
     entries.forEach(entry -> goals.put(entry, entry.answered() + more));
     Awaitility.await("more answers")
         .atMost(limit)
-        .until(
-            () ->
-                goals.entrySet().stream()
-                    .allMatch(
-                        goal ->
-                            goal.getKey().answered() >= goal.getValue()
-                                || goal.getKey().failed() > 0));
+        .until(() ->
+            goals.entrySet().stream()
+                .allMatch(goal ->
+                    goal.getKey().answered() >= goal.getValue() || goal.getKey().failed() > 0));
   }
 
   /** Stops the clients and waits for their last responses. Returns early if interrupted. */

@@ -36,18 +36,14 @@ final class AdminIT {
     assertThat(code(() -> node.admin(LIMIT).loadModel(LOAD).hasNext()))
         .isEqualTo(Status.Code.UNAUTHENTICATED);
     assertThat(
-            code(
-                () ->
-                    node.admin(LIMIT)
-                        .unloadModel(
-                            UnloadModelRequest.newBuilder().setName(Digits.MODEL).build())))
+            code(() ->
+                node.admin(LIMIT)
+                    .unloadModel(UnloadModelRequest.newBuilder().setName(Digits.MODEL).build())))
         .isEqualTo(Status.Code.UNAUTHENTICATED);
     assertThat(
-            code(
-                () ->
-                    node.admin(LIMIT)
-                        .removeModel(
-                            RemoveModelRequest.newBuilder().setName(Digits.MODEL).build())))
+            code(() ->
+                node.admin(LIMIT)
+                    .removeModel(RemoveModelRequest.newBuilder().setName(Digits.MODEL).build())))
         .isEqualTo(Status.Code.UNAUTHENTICATED);
   }
 

@@ -132,22 +132,20 @@ final class AdminRestIT {
 
   @Test
   void theOverviewShowsAForwardedRequestOnItsLinkAndModel() {
-    eventually(
-        () -> {
-          ok(
-              HttpRequest.newBuilder(URI.create(url() + "/v2/models/digits/infer"))
-                  .header("x-api-key", client)
-                  .POST(BodyPublishers.ofFile(Checkout.find().sevenImage())));
-          Map<String, JsonNode> bySite = new TreeMap<>();
-          read("mesh").path("nodes").forEach(node -> bySite.put(node.path("site").asText(), node));
-          JsonNode sites = JSON.valueToTree(bySite);
-          assertThat(sites.at("/south/report/links/0/peer").asText()).isEqualTo(id(HOLDER));
-          assertThat(sites.at("/north/report/models/0/name").asText()).isEqualTo("digits");
-          assertThat(sites.at("/north/report/models/0/requests_per_second").asDouble())
-              .isPositive();
-          assertThat(sites.at("/north/coordinate_micros")).hasSize(8);
-          assertThat(sites.at("/north/report/inventory/memory_total_bytes").asLong()).isPositive();
-        });
+    eventually(() -> {
+      ok(
+          HttpRequest.newBuilder(URI.create(url() + "/v2/models/digits/infer"))
+              .header("x-api-key", client)
+              .POST(BodyPublishers.ofFile(Checkout.find().sevenImage())));
+      Map<String, JsonNode> bySite = new TreeMap<>();
+      read("mesh").path("nodes").forEach(node -> bySite.put(node.path("site").asText(), node));
+      JsonNode sites = JSON.valueToTree(bySite);
+      assertThat(sites.at("/south/report/links/0/peer").asText()).isEqualTo(id(HOLDER));
+      assertThat(sites.at("/north/report/models/0/name").asText()).isEqualTo("digits");
+      assertThat(sites.at("/north/report/models/0/requests_per_second").asDouble()).isPositive();
+      assertThat(sites.at("/north/coordinate_micros")).hasSize(8);
+      assertThat(sites.at("/north/report/inventory/memory_total_bytes").asLong()).isPositive();
+    });
   }
 
   @Test
@@ -157,18 +155,16 @@ final class AdminRestIT {
             .header("x-api-key", client)
             .POST(BodyPublishers.ofString("{\"model\":\"llama3.2-3b\",\"prompt\":\"Hello\"}")));
 
-    eventually(
-        () ->
-            assertThat(read("mesh").findParents("succeeded"))
-                .extracting(model -> model.path("name").asText())
-                .contains("llama3.2-3b"));
-    eventually(
-        () -> {
-          JsonNode model =
-              read("reports?live=true&from_millis=1&model=llama3.2-3b").at("/total/models/0");
-          assertThat(model.path("output_tokens").asLong()).isPositive();
-          assertThat(model.at("/first_token/p99_micros").asLong()).isPositive();
-        });
+    eventually(() ->
+        assertThat(read("mesh").findParents("succeeded"))
+            .extracting(model -> model.path("name").asText())
+            .contains("llama3.2-3b"));
+    eventually(() -> {
+      JsonNode model =
+          read("reports?live=true&from_millis=1&model=llama3.2-3b").at("/total/models/0");
+      assertThat(model.path("output_tokens").asLong()).isPositive();
+      assertThat(model.at("/first_token/p99_micros").asLong()).isPositive();
+    });
   }
 
   @Test

@@ -387,14 +387,13 @@ final class GuardTableIT {
   Stream<DynamicNode> everyGuardHoldsOnEveryWayIn() throws Exception {
     List<Row> table = table();
     return Arrays.stream(Guard.values())
-        .map(
-            guard ->
-                dynamicContainer(
-                    guard.name(),
-                    table.stream()
-                        .filter(row -> !row.exempt().containsKey(guard))
-                        .map(Row::way)
-                        .map(way -> dynamicTest(way.toString(), () -> check(guard, way)))));
+        .map(guard ->
+            dynamicContainer(
+                guard.name(),
+                table.stream()
+                    .filter(row -> !row.exempt().containsKey(guard))
+                    .map(Row::way)
+                    .map(way -> dynamicTest(way.toString(), () -> check(guard, way)))));
   }
 
   private void check(Guard guard, WayIn way) throws Exception {

@@ -246,9 +246,8 @@ final class GuardedNode implements AutoCloseable {
 
   static Channel channel(Channel connection, Map<String, String> headers) {
     Metadata metadata = new Metadata();
-    headers.forEach(
-        (name, value) ->
-            metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
+    headers.forEach((name, value) ->
+        metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
     return ClientInterceptors.intercept(
         connection, MetadataUtils.newAttachHeadersInterceptor(metadata));
   }

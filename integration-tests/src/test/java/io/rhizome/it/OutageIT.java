@@ -82,11 +82,10 @@ final class OutageIT {
       awaitLine(followed, "hunter2.example");
       Awaitility.await("the line is in the file")
           .atMost(LIMIT)
-          .until(
-              () ->
-                  mesh.command("node", "logs", victim.directory().toString())
-                      .out()
-                      .contains("hunter2.example"));
+          .until(() ->
+              mesh.command("node", "logs", victim.directory().toString())
+                  .out()
+                  .contains("hunter2.example"));
       victim.kill();
       mesh.restart(LOADED_ON);
       awaitServedAlone(mesh, digits);
@@ -112,15 +111,14 @@ final class OutageIT {
   private static void awaitLine(BufferedReader output, String text) {
     Awaitility.await("a line with '" + text + "'")
         .atMost(ANSWERS_LIMIT)
-        .until(
-            () -> {
-              while (output.ready()) {
-                if (output.readLine().contains(text)) {
-                  return true;
-                }
-              }
-              return false;
-            });
+        .until(() -> {
+          while (output.ready()) {
+            if (output.readLine().contains(text)) {
+              return true;
+            }
+          }
+          return false;
+        });
   }
 
   @Test
@@ -177,10 +175,9 @@ final class OutageIT {
     Awaitility.await("the restarted holder serves by itself")
         .atMost(LIMIT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(
-            () ->
-                InferResponses.nodes(mesh.client(LOADED_ON).infer(digits.rawRequest(0), LIMIT))
-                    .equals(alone));
+        .until(() ->
+            InferResponses.nodes(mesh.client(LOADED_ON).infer(digits.rawRequest(0), LIMIT))
+                .equals(alone));
     mesh.awaitHolders(Digits.MODEL, 2);
   }
 }

@@ -89,10 +89,9 @@ final class OutboundIT {
     Path file = Files.writeString(mesh.directory().resolve("policy.yaml"), policy);
     Awaitility.await()
         .atMost(LIMIT)
-        .untilAsserted(
-            () ->
-                assertThat(mesh.tryToOperate(1, "apply", "-f", file.toString()))
-                    .matches(done -> done.exit() == 0));
+        .untilAsserted(() ->
+            assertThat(mesh.tryToOperate(1, "apply", "-f", file.toString()))
+                .matches(done -> done.exit() == 0));
   }
 
   /** Starts a server that takes every post, and answers every GET with the digits model. */

@@ -213,15 +213,15 @@ final class PipelineSourcesIT {
   /** MQTT 3.1.1 leaves Mosquitto its window of 20 messages. */
   private String meters(String node, String model) {
     return """
-        kind: Pipeline
-        name: meters
-        spec:
-          site: plant
-          nodes: name = "%s"
-          source: {mqtt: "%s", topic: meters, protocol: 3.1.1}
-          steps: [{model: %s}]
-          sinks: [{webhook: "%s", tokenSecret: hook}]
-        """
+    kind: Pipeline
+    name: meters
+    spec:
+      site: plant
+      nodes: name = "%s"
+      source: {mqtt: "%s", topic: meters, protocol: 3.1.1}
+      steps: [{model: %s}]
+      sinks: [{webhook: "%s", tokenSecret: hook}]
+    """
         .formatted(node, doorBroker.url(), model, hook.url());
   }
 
@@ -242,10 +242,9 @@ final class PipelineSourcesIT {
 
   private void awaitQueued(String pipeline, int count) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(mesh.operate(1, "pipeline", "status", pipeline).out())
-                    .contains("queued: " + count + " "));
+        .untilAsserted(() ->
+            assertThat(mesh.operate(1, "pipeline", "status", pipeline).out())
+                .contains("queued: " + count + " "));
   }
 
   @Test

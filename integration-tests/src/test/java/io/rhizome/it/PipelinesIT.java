@@ -140,10 +140,9 @@ final class PipelinesIT {
             .replace("CERTIFICATE", broker.ca());
     Path file = Files.writeString(mesh.directory().resolve("policy.yaml"), policy);
     await()
-        .untilAsserted(
-            () ->
-                assertThat(mesh.tryToOperate(1, "apply", "-f", file.toString()))
-                    .matches(done -> done.exit() == 0));
+        .untilAsserted(() ->
+            assertThat(mesh.tryToOperate(1, "apply", "-f", file.toString()))
+                .matches(done -> done.exit() == 0));
     viewerKey = mesh.operate(1, "key", "create", "screen", "--role", "viewer").out().strip();
   }
 
@@ -212,10 +211,9 @@ final class PipelinesIT {
         .hasSize(3)
         .doesNotHaveDuplicates();
     await()
-        .untilAsserted(
-            () ->
-                assertThat(mesh.operate(CLOUD, "pipeline", "ls").out())
-                    .containsPattern("door +running +plant"));
+        .untilAsserted(() ->
+            assertThat(mesh.operate(CLOUD, "pipeline", "ls").out())
+                .containsPattern("door +running +plant"));
   }
 
   @Test
@@ -230,11 +228,10 @@ final class PipelinesIT {
     assertThat(frame(1, "door", "")).startsWith("401");
     assertThat(frame(1, "clip", viewerKey)).startsWith("403").contains("spec.viewers");
     await()
-        .untilAsserted(
-            () ->
-                assertThat(frame(CLOUD, "door", viewerKey))
-                    .startsWith("403")
-                    .contains("residencyZones"));
+        .untilAsserted(() ->
+            assertThat(frame(CLOUD, "door", viewerKey))
+                .startsWith("403")
+                .contains("residencyZones"));
     assertThat(mesh.tryToOperate(CLOUD, "pipeline", "tail", "door").err())
         .contains("residencyZones");
   }
@@ -243,14 +240,13 @@ final class PipelinesIT {
   @Order(3)
   void playsAFileOnceWithoutItsUnchangedFramesAndRefusesAPlaylist() throws Exception {
     await()
-        .untilAsserted(
-            () -> {
-              JsonNode clip = status("clip");
-              assertThat(clip.path("state").asText()).isEqualTo("ended");
-              // One play has ten frames. A node that owns the clip twice counts both plays.
-              assertThat(clip.at("/inputs/kept").asInt()).isGreaterThanOrEqualTo(2);
-              assertThat(clip.at("/inputs/unchanged").asInt()).isGreaterThanOrEqualTo(8);
-            });
+        .untilAsserted(() -> {
+          JsonNode clip = status("clip");
+          assertThat(clip.path("state").asText()).isEqualTo("ended");
+          // One play has ten frames. A node that owns the clip twice counts both plays.
+          assertThat(clip.at("/inputs/kept").asInt()).isGreaterThanOrEqualTo(2);
+          assertThat(clip.at("/inputs/unchanged").asInt()).isGreaterThanOrEqualTo(8);
+        });
     await()
         .until(
             () -> status("playlist").path("faults").toString(),
@@ -298,12 +294,11 @@ final class PipelinesIT {
     assertThat(results.get(0).path("error").asText()).contains("PNG");
     // A result may come twice, so the position of the others is unknown.
     assertThat(results)
-        .anySatisfy(
-            result -> {
-              assertThat(result.at("/findings/0/label").asText()).isEqualTo("7");
-              assertThat(result.at("/findings/0/model").asText()).isEqualTo("large");
-              assertThat(result.path("escalation").asText()).isEqualTo("answered");
-            });
+        .anySatisfy(result -> {
+          assertThat(result.at("/findings/0/label").asText()).isEqualTo("7");
+          assertThat(result.at("/findings/0/model").asText()).isEqualTo("large");
+          assertThat(result.path("escalation").asText()).isEqualTo("answered");
+        });
     await().untilAsserted(() -> assertThat(askReader()).contains("answered", "large"));
   }
 
@@ -333,17 +328,14 @@ final class PipelinesIT {
     hook.setAway(false);
 
     await()
-        .until(
-            () ->
-                numbers(bus.get()).size() == MESSAGES
-                    && numbers(hook.results()).size() == MESSAGES);
+        .until(() ->
+            numbers(bus.get()).size() == MESSAGES && numbers(hook.results()).size() == MESSAGES);
     assertThat(ids(bus.get())).hasSize(MESSAGES).isEqualTo(ids(hook.results()));
     await()
-        .until(
-            () ->
-                Scrape.parse(get(victim, "/metrics", viewerKey).substring(4))
-                        .sum("rhizome_pipeline_sink_results_total", "sink", "hook")
-                    > 0);
+        .until(() ->
+            Scrape.parse(get(victim, "/metrics", viewerKey).substring(4))
+                    .sum("rhizome_pipeline_sink_results_total", "sink", "hook")
+                > 0);
   }
 
   @Test
@@ -398,21 +390,19 @@ final class PipelinesIT {
 
       mesh.operate(1, "apply", "-f", named);
       await()
-          .until(
-              () ->
-                  mesh.operate(CLOUD, "node", "revoke", holder, "--dry-run")
-                      .out()
-                      .contains("20 queued result(s) for sink books"));
+          .until(() ->
+              mesh.operate(CLOUD, "node", "revoke", holder, "--dry-run")
+                  .out()
+                  .contains("20 queued result(s) for sink books"));
       await().until(() -> mesh.tryToOperate(CLOUD, "policy", "diff", "-f", named).exit() == 0);
       assertThat(mesh.tryToOperate(CLOUD, "policy", "rm", "Pipeline/ledger").err())
           .contains(holder + " has 20 queued result(s) for sink books", "--force");
       mesh.operate(1, "policy", "rm", "Pipeline/ledger", "--force");
       await()
-          .until(
-              () ->
-                  mesh.tryToOperate(1, "pipeline", "discard", "ledger", "--on", holder)
-                      .out()
-                      .contains("would delete 20"));
+          .until(() ->
+              mesh.tryToOperate(1, "pipeline", "discard", "ledger", "--on", holder)
+                  .out()
+                  .contains("would delete 20"));
       mesh.operate(1, "apply", "-f", named);
 
       assertThat(mesh.operate(CLOUD, "node", "retire", holder).out())

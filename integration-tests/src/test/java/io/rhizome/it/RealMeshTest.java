@@ -16,18 +16,15 @@ final class RealMeshTest {
     LocalMesh mesh = LocalMesh.create(Checkout.find(), 1);
     List<String> closed = new ArrayList<>();
     mesh.own(() -> closed.add("bed, with files: " + Files.exists(mesh.operatorKey())));
-    mesh.own(
-        () -> {
-          throw new IOException("the disk is busy");
-        });
+    mesh.own(() -> {
+      throw new IOException("the disk is busy");
+    });
     mesh.own(() -> closed.add("broker"));
 
-    assertThatThrownBy(
-            () ->
-                mesh.setUp(
-                    () -> {
-                      throw new IOException("no port");
-                    }))
+    assertThatThrownBy(() ->
+            mesh.setUp(() -> {
+              throw new IOException("no port");
+            }))
         .hasMessage("no port");
 
     assertThat(closed).containsExactly("broker", "bed, with files: true");

@@ -36,22 +36,20 @@ final class RepositoryIT {
                 .getModelsList();
         assertThat(models)
             .as(node.name())
-            .anySatisfy(
-                model -> {
-                  assertThat(model.getName()).isEqualTo(Digits.MODEL);
-                  assertThat(model.getState()).isEqualTo("READY");
-                });
+            .anySatisfy(model -> {
+              assertThat(model.getName()).isEqualTo(Digits.MODEL);
+              assertThat(model.getState()).isEqualTo("READY");
+            });
       }
     }
   }
 
   @Test
   void clientsMayNotLoadUnlessTheOperatorAllowsIt(LocalMesh mesh) {
-    assertThatThrownBy(
-            () ->
-                at(mesh, BYSTANDER)
-                    .repositoryModelLoad(
-                        RepositoryModelLoadRequest.newBuilder().setModelName("digits").build()))
+    assertThatThrownBy(() ->
+            at(mesh, BYSTANDER)
+                .repositoryModelLoad(
+                    RepositoryModelLoadRequest.newBuilder().setModelName("digits").build()))
         .isInstanceOf(StatusRuntimeException.class)
         .hasMessageContainingAll("api.allowModelControl", "rhizome model load digits")
         .extracting(refusal -> Status.fromThrowable(refusal).getCode())
@@ -83,16 +81,14 @@ final class RepositoryIT {
 
   @Test
   void anUnknownModelIsNeitherLoadedNorConfigured(LocalMesh mesh) {
-    assertThatThrownBy(
-            () ->
-                at(mesh, CONTROLLED)
-                    .repositoryModelLoad(
-                        RepositoryModelLoadRequest.newBuilder().setModelName("nope").build()))
+    assertThatThrownBy(() ->
+            at(mesh, CONTROLLED)
+                .repositoryModelLoad(
+                    RepositoryModelLoadRequest.newBuilder().setModelName("nope").build()))
         .hasMessageContainingAll("NOT_FOUND", "nope");
-    assertThatThrownBy(
-            () ->
-                at(mesh, CONTROLLED)
-                    .modelConfig(ModelConfigRequest.newBuilder().setName("nope").build()))
+    assertThatThrownBy(() ->
+            at(mesh, CONTROLLED)
+                .modelConfig(ModelConfigRequest.newBuilder().setName("nope").build()))
         .hasMessageContainingAll("NOT_FOUND", "nope");
   }
 
@@ -104,10 +100,9 @@ final class RepositoryIT {
     String name = mesh.node(CONTROLLED).name();
     Awaitility.await("requests to be served by " + (itself ? "the node itself" : "others"))
         .atMost(LIMIT)
-        .until(
-            () ->
-                InferResponses.servedBy(mesh.client(CONTROLLED).infer(digits.rawRequest(0), LIMIT))
-                        .equals(name)
-                    == itself);
+        .until(() ->
+            InferResponses.servedBy(mesh.client(CONTROLLED).infer(digits.rawRequest(0), LIMIT))
+                    .equals(name)
+                == itself);
   }
 }

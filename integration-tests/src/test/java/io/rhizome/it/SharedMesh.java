@@ -33,19 +33,18 @@ final class SharedMesh implements ParameterResolver, TestExecutionExceptionHandl
       try {
         Digits digits = Digits.read(checkout.digitsTest());
         LocalMesh mesh = LocalMesh.create(checkout, NODES, "north", "south", "east");
-        return mesh.setUp(
-            () -> {
-              mesh.useQuickJit();
-              for (NodeProcess node : mesh.nodes()) {
-                node.start("--set", "api.allowModelControl=" + node.equals(mesh.node(CONTROLLED)));
-              }
-              mesh.awaitReady();
-              mesh.awaitMembers();
-              mesh.pushDigits(PUSHED_TO);
-              mesh.load(LOADED_ON, Digits.MODEL);
-              mesh.awaitHolders(Digits.MODEL, 2);
-              return new Running(mesh, digits);
-            });
+        return mesh.setUp(() -> {
+          mesh.useQuickJit();
+          for (NodeProcess node : mesh.nodes()) {
+            node.start("--set", "api.allowModelControl=" + node.equals(mesh.node(CONTROLLED)));
+          }
+          mesh.awaitReady();
+          mesh.awaitMembers();
+          mesh.pushDigits(PUSHED_TO);
+          mesh.load(LOADED_ON, Digits.MODEL);
+          mesh.awaitHolders(Digits.MODEL, 2);
+          return new Running(mesh, digits);
+        });
       } catch (IOException e) {
         throw new IllegalStateException("the shared mesh did not start", e);
       } catch (InterruptedException e) {

@@ -794,14 +794,13 @@ final class WorstBodyIT {
             chunk,
             CallOptions.DEFAULT.withCompression("gzip"),
             WorstBodies.bomb("gzip"));
-    messages.forEach(
-        (options, message) -> {
-          var wrongProof = operator.proof(node.mesh().client(1), push, new byte[0], LIMIT);
-          Channel channel = ClientInterceptors.intercept(connection, wrongProof);
-          Status status = GuardedNode.call(channel, push, options, List.of(message)).status();
-          assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-          assertThat(status.getDescription()).contains("the first message", MANIFEST + " bytes");
-        });
+    messages.forEach((options, message) -> {
+      var wrongProof = operator.proof(node.mesh().client(1), push, new byte[0], LIMIT);
+      Channel channel = ClientInterceptors.intercept(connection, wrongProof);
+      Status status = GuardedNode.call(channel, push, options, List.of(message)).status();
+      assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+      assertThat(status.getDescription()).contains("the first message", MANIFEST + " bytes");
+    });
   }
 
   @Test

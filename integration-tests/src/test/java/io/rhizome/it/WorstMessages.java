@@ -121,12 +121,11 @@ final class WorstMessages {
     Message.Builder after = valid.newBuilderForType();
     valid
         .getAllFields()
-        .forEach(
-            (other, value) -> {
-              if (!other.equals(field)) {
-                (other.getNumber() < field.getNumber() ? before : after).setField(other, value);
-              }
-            });
+        .forEach((other, value) -> {
+          if (!other.equals(field)) {
+            (other.getNumber() < field.getNumber() ? before : after).setField(other, value);
+          }
+        });
     return before.build().toByteString().concat(encoded).concat(after.build().toByteString());
   }
 

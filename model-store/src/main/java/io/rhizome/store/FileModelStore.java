@@ -373,12 +373,11 @@ public final class FileModelStore {
     }
     Path blob = blob(digest);
     String what = "file " + blob + " has digest " + actual + ": it was set aside in " + damaged;
-    Housekeeping.attempt(
-        () -> {
-          Files.createDirectories(damaged);
-          DirectoryEntries.move(
-              blob, damaged.resolve(digest.toString()), StandardCopyOption.REPLACE_EXISTING);
-        });
+    Housekeeping.attempt(() -> {
+      Files.createDirectories(damaged);
+      DirectoryEntries.move(
+          blob, damaged.resolve(digest.toString()), StandardCopyOption.REPLACE_EXISTING);
+    });
     warnings.accept(what);
     throw new DamagedFileException(what);
   }

@@ -40,11 +40,10 @@ class DurableFilesTest {
     Path file = directory.resolve("copy");
     List<Callable<Integer>> writers = new ArrayList<>();
     for (int i = 0; i < 40; i++) {
-      writers.add(
-          () -> {
-            DurableFiles.replace(file, new byte[100_000]);
-            return Files.readAllBytes(file).length;
-          });
+      writers.add(() -> {
+        DurableFiles.replace(file, new byte[100_000]);
+        return Files.readAllBytes(file).length;
+      });
     }
     ExecutorService threads = Executors.newFixedThreadPool(4);
     try {

@@ -124,11 +124,8 @@ public final class Candidates {
         request.withPath(new Request.Path(List.of(), Request.DEFAULT_HOP_LIMIT, null, passed));
     Candidates others = of(asEntering, view);
     return others.draw(MAX_DRAWS, random).stream()
-        .filter(
-            node ->
-                !others.needsLoad
-                    && node.loadAgeNanos() <= FRESH_NANOS
-                    && node.load().pressure() < 1)
+        .filter(node ->
+            !others.needsLoad && node.loadAgeNanos() <= FRESH_NANOS && node.load().pressure() < 1)
         .min(Comparator.comparingDouble(node -> node.load().pressure()));
   }
 
@@ -241,11 +238,10 @@ public final class Candidates {
         holders
             .filter(eligibility::isEligible)
             .min(Comparator.comparingLong(id -> Rendezvous.rank(id, key)));
-    first.ifPresent(
-        id -> {
-          version = stored;
-          nodes = List.of(id);
-        });
+    first.ifPresent(id -> {
+      version = stored;
+      nodes = List.of(id);
+    });
     return first.isPresent();
   }
 

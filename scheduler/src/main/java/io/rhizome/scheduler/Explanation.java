@@ -138,15 +138,14 @@ public record Explanation(
       ClusterView view,
       boolean cold,
       Assessor assessor) {
-    held.forEach(
-        (version, nodes) -> {
-          for (NodeId id : nodes) {
-            NodeView node = view.node(id).orElse(null);
-            if (node != null && !holders.containsKey(id) && holders.size() < MAX_HOLDERS) {
-              holders.put(id, assessor.assess(node, version, cold));
-            }
-          }
-        });
+    held.forEach((version, nodes) -> {
+      for (NodeId id : nodes) {
+        NodeView node = view.node(id).orElse(null);
+        if (node != null && !holders.containsKey(id) && holders.size() < MAX_HOLDERS) {
+          holders.put(id, assessor.assess(node, version, cold));
+        }
+      }
+    });
   }
 
   private static List<Change> changes(RouteDecision decision, List<Holder> holders) {

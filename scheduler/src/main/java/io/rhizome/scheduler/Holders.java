@@ -100,12 +100,11 @@ public final class Holders {
   private static SortedMap<Long, List<NodeId>> merged(
       SortedMap<Long, List<NodeId>> some, SortedMap<Long, List<NodeId>> others) {
     SortedMap<Long, List<NodeId>> merged = new TreeMap<>(some);
-    others.forEach(
-        (version, nodes) ->
-            merged.merge(
-                version,
-                nodes,
-                (a, b) -> Stream.of(a, b).flatMap(List::stream).sorted().distinct().toList()));
+    others.forEach((version, nodes) ->
+        merged.merge(
+            version,
+            nodes,
+            (a, b) -> Stream.of(a, b).flatMap(List::stream).sorted().distinct().toList()));
     return merged;
   }
 

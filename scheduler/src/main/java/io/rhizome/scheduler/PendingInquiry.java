@@ -47,11 +47,10 @@ final class PendingInquiry {
   List<NodeView> answers(ClusterView view) {
     long waitedNanos = view.nowNanos() - startedNanos;
     return candidates(view).stream()
-        .filter(
-            node ->
-                !probed.contains(node.id())
-                    || answered.contains(node.id())
-                    || node.loadAgeNanos() <= waitedNanos)
+        .filter(node ->
+            !probed.contains(node.id())
+                || answered.contains(node.id())
+                || node.loadAgeNanos() <= waitedNanos)
         .toList();
   }
 

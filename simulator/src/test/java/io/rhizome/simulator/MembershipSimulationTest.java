@@ -122,10 +122,8 @@ class MembershipSimulationTest {
             bound,
             () ->
                 mesh.running().stream()
-                    .allMatch(
-                        survivor ->
-                            killed.stream()
-                                .allMatch(dead -> survivor.statusOf(dead) == Status.DEAD)));
+                    .allMatch(survivor ->
+                        killed.stream().allMatch(dead -> survivor.statusOf(dead) == Status.DEAD)));
     assertThat(seen).as("seed %d: all five are dead to all within %s", seed, bound).isTrue();
     mesh.run(Duration.ofSeconds(30));
     assertThat(deathsOfTheLiving(mesh)).as("seed %d: deaths of the living", seed).isEmpty();
@@ -221,12 +219,11 @@ class MembershipSimulationTest {
     Simulation mesh = joined(few, NODES);
     List<NodeId> others = mesh.nodes().stream().skip(few).map(SimNode::id).toList();
     List<NodeId> died = new ArrayList<>();
-    mesh.onEvent(
-        (observer, event) -> {
-          if (others.contains(observer.id()) && event instanceof SwimEvent.Died death) {
-            died.add(death.id());
-          }
-        });
+    mesh.onEvent((observer, event) -> {
+      if (others.contains(observer.id()) && event instanceof SwimEvent.Died death) {
+        died.add(death.id());
+      }
+    });
     cutOffFirst(mesh, few);
     mesh.run(Duration.ofSeconds(20));
     mesh.network().heal();

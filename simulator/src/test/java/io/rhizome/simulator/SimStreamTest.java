@@ -30,14 +30,13 @@ class SimStreamTest {
   void watch() {
     mesh.network().latency("a", "b", LATENCY.toNanos());
     mesh.network().jitter(0);
-    mesh.onPacket(
-        (reader, from, packet) -> {
-          if (packet.get(0) instanceof Message.Ack ack) {
-            read.add((int) ack.nonce());
-            senders.add(from);
-            readMillis.add(mesh.nowNanos() / MILLI);
-          }
-        });
+    mesh.onPacket((reader, from, packet) -> {
+      if (packet.get(0) instanceof Message.Ack ack) {
+        read.add((int) ack.nonce());
+        senders.add(from);
+        readMillis.add(mesh.nowNanos() / MILLI);
+      }
+    });
   }
 
   @Test

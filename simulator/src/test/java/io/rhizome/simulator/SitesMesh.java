@@ -41,15 +41,14 @@ final class SitesMesh {
     simulation = new Simulation(seed, GossipConfig.defaults());
     simulation.withoutTrace();
     simulation.network().topology(Topology.lan(seed));
-    simulation.onEvent(
-        (observer, event) -> {
-          if (event instanceof SwimEvent.Died died) {
-            simulation
-                .node(died.id())
-                .filter(SimNode::isRunning)
-                .ifPresent(node -> falseDeaths.add(observer.host() + ": " + node.host()));
-          }
-        });
+    simulation.onEvent((observer, event) -> {
+      if (event instanceof SwimEvent.Died died) {
+        simulation
+            .node(died.id())
+            .filter(SimNode::isRunning)
+            .ifPresent(node -> falseDeaths.add(observer.host() + ": " + node.host()));
+      }
+    });
   }
 
   /** Meters all links of one site, at both ends. */

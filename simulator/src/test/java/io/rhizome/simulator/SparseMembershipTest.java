@@ -42,10 +42,8 @@ final class SparseMembershipTest {
    */
   private void start(int count, BiPredicate<Integer, Integer> linked) {
     simulation.network().topology((one, other) -> 5 * MILLI);
-    simulation.onEvent(
-        (node, event) ->
-            doubts +=
-                event instanceof SwimEvent.Refuted || event instanceof SwimEvent.Died ? 1 : 0);
+    simulation.onEvent((node, event) ->
+        doubts += event instanceof SwimEvent.Refuted || event instanceof SwimEvent.Died ? 1 : 0);
     for (int i = 0; i < count; i++) {
       List<Endpoint> seeds = List.of();
       for (int other = i - 1; other >= 0; other--) {
@@ -204,15 +202,9 @@ final class SparseMembershipTest {
 
   private Stream<LinkList.Need> needs() {
     return nodes.stream()
-        .map(
-            node ->
-                LinkList.decode(
-                    node.view()
-                        .member(node.id())
-                        .orElseThrow()
-                        .state()
-                        .labels()
-                        .get(LinkList.LABEL)))
+        .map(node ->
+            LinkList.decode(
+                node.view().member(node.id()).orElseThrow().state().labels().get(LinkList.LABEL)))
         .filter(Objects::nonNull)
         .map(LinkList::need);
   }

@@ -264,10 +264,8 @@ final class LinkState {
     }
     watched =
         neighbours.stream()
-            .filter(
-                peer ->
-                    !peer.metered
-                        && (listed == null || listed.find(LinkList.keyOf(peer.id)) != null))
+            .filter(peer ->
+                !peer.metered && (listed == null || listed.find(LinkList.keyOf(peer.id)) != null))
             .limit(LinkList.MAX_LINKS)
             .toList();
     bridged = allMetered ? chooseBridges(neighbours) : List.of();
@@ -284,11 +282,10 @@ final class LinkState {
     return peer.dialsOutOnly()
         && peer.contact.relays().stream()
             .map(table::get)
-            .anyMatch(
-                relay ->
-                    relay != null
-                        && relay.status.usable()
-                        && relay.shownReachability.equals(Reachability.DIRECT));
+            .anyMatch(relay ->
+                relay != null
+                    && relay.status.usable()
+                    && relay.shownReachability.equals(Reachability.DIRECT));
   }
 
   private boolean isTwoLinksAway(Peer peer) {
@@ -315,12 +312,11 @@ final class LinkState {
   private List<Peer> candidates(boolean allMetered) {
     return table.all().ordered().stream()
         .filter(peer -> peer.status.usable())
-        .filter(
-            peer ->
-                !peer.metered
-                    || (allMetered && !peer.leaf)
-                    || ((peer.leaf ? level == Need.ALL : level.isSparse())
-                        && peer.records.links() != null))
+        .filter(peer ->
+            !peer.metered
+                || (allMetered && !peer.leaf)
+                || ((peer.leaf ? level == Need.ALL : level.isSparse())
+                    && peer.records.links() != null))
         .toList();
   }
 
@@ -371,22 +367,20 @@ final class LinkState {
         table.usable().meteredCount() == 0 || now - sparseSinceNanos <= NEXT_PATH_NANOS
             ? List.of()
             : table.all().ordered().stream()
-                .filter(
-                    peer ->
-                        !peer.metered
-                            && peer.status != Member.Status.LEFT
-                            && !peer.link.isNeighbour()
-                            && (whole.delayNanos(peer.id) < 0 || whole.isMetered(peer.id)))
+                .filter(peer ->
+                    !peer.metered
+                        && peer.status != Member.Status.LEFT
+                        && !peer.link.isNeighbour()
+                        && (whole.delayNanos(peer.id) < 0 || whole.isMetered(peer.id)))
                 .map(peer -> peer.status)
                 .toList();
     lacksFreePaths = !withoutFreePath.isEmpty();
     lacksFreePathsToLiving = withoutFreePath.contains(Member.Status.ALIVE);
     reached
         .entrySet()
-        .removeIf(
-            entry ->
-                !mayBeDistant(now, entry.getKey())
-                    || now - entry.getValue().seenNanos() > NEXT_PATH_NANOS);
+        .removeIf(entry ->
+            !mayBeDistant(now, entry.getKey())
+                || now - entry.getValue().seenNanos() > NEXT_PATH_NANOS);
     for (Peer peer : table.all().ordered()) {
       if (!mayBeDistant(now, peer)) {
         table.links().setRelayPath(peer, null, -1, out);

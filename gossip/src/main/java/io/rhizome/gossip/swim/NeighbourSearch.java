@@ -52,12 +52,11 @@ final class NeighbourSearch {
   void search(long now, Predicate<Peer> isTwoLinksAway, SwimOutput out) {
     sent.keySet().removeIf(peer -> table.get(peer.id) != peer);
     List<Peer> wanted = new ArrayList<>(table.all().ordered());
-    wanted.removeIf(
-        peer ->
-            peer.metered
-                || peer.status == Member.Status.LEFT
-                || (peer.status.usable() && peer.link.isNeighbour())
-                || !sender.isOpen(now, peer));
+    wanted.removeIf(peer ->
+        peer.metered
+            || peer.status == Member.Status.LEFT
+            || (peer.status.usable() && peer.link.isNeighbour())
+            || !sender.isOpen(now, peer));
     Collections.shuffle(wanted, random);
     if (!wanted.isEmpty() && now - streamedNanos >= STREAM_NANOS) {
       streamedNanos = now;

@@ -71,10 +71,9 @@ final class OwnLinks {
             partial,
             (partial ? mostUseful(neighbours) : neighbours)
                 .stream()
-                    .map(
-                        peer ->
-                            new LinkList.Link(
-                                LinkList.keyOf(peer.id), peer.delay().nanos(), peer.metered))
+                    .map(peer ->
+                        new LinkList.Link(
+                            LinkList.keyOf(peer.id), peer.delay().nanos(), peer.metered))
                     .toList());
     if (announced == null || isDue(now, announced, next, sparse)) {
       announced = next;

@@ -99,14 +99,12 @@ record SiteTree(
       }
     }
     List<Site> sites = new ArrayList<>();
-    bySite.forEach(
-        (name, members) -> {
-          members.sort(Comparator.comparing(Ranked::relayed).thenComparing(Ranked::id));
-          Peer first = members.get(0).peer();
-          sites.add(
-              new Site(
-                  name, (first == null || first.site == null) ? ownLeaf : first.leaf, members));
-        });
+    bySite.forEach((name, members) -> {
+      members.sort(Comparator.comparing(Ranked::relayed).thenComparing(Ranked::id));
+      Peer first = members.get(0).peer();
+      sites.add(
+          new Site(name, (first == null || first.site == null) ? ownLeaf : first.leaf, members));
+    });
     sites.sort(
         Comparator.comparing((Site site) -> site.first().relayed())
             .thenComparing(Site::leaf)

@@ -70,13 +70,12 @@ final class SlowLinks {
   }
 
   void onAck(long now, long nonce) {
-    races.forEach(
-        (peer, race) -> {
-          if (race.nonce() == nonce
-              && now - race.startedNanos() < RelayPathSelector.clearlyBelow(race.directNanos())) {
-            beaten.add(peer);
-          }
-        });
+    races.forEach((peer, race) -> {
+      if (race.nonce() == nonce
+          && now - race.startedNanos() < RelayPathSelector.clearlyBelow(race.directNanos())) {
+        beaten.add(peer);
+      }
+    });
   }
 
   /**

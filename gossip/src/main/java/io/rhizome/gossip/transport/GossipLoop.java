@@ -215,12 +215,11 @@ public final class GossipLoop implements AutoCloseable {
   /** Tells a member by a few datagrams that this node cannot connect to it. */
   public void knock(NodeId member, Endpoint at) {
     Runnable ping = () -> out.send(member, at, List.of(new Message.Ping(KNOCK, member)));
-    run(
-        () -> {
-          for (int i = 0; i < PINGS; i++) {
-            var unused = loop.schedule(ping, i * KNOCK_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-          }
-        });
+    run(() -> {
+      for (int i = 0; i < PINGS; i++) {
+        var unused = loop.schedule(ping, i * KNOCK_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+      }
+    });
   }
 
   /** Sets the listener for the members that {@link #knock}. It must not block. */
@@ -257,24 +256,22 @@ public final class GossipLoop implements AutoCloseable {
    */
   public CompletionStage<Boolean> pingByDatagram(NodeId member, Endpoint at, Duration limit) {
     CompletableFuture<Boolean> answered = new CompletableFuture<>();
-    run(
-        () -> {
-          long nonce = ++lastPingNonce;
-          awaitedAcks.put(new AwaitedAck(member, nonce), answered);
-          Runnable ping = () -> out.send(member, at, List.of(new Message.Ping(nonce, member)));
-          for (int i = 0; i < PINGS; i++) {
-            var unused =
-                loop.schedule(ping, i * limit.toNanos() / (PINGS + 1), TimeUnit.NANOSECONDS);
-          }
-          var unused =
-              loop.schedule(
-                  () -> {
-                    awaitedAcks.remove(new AwaitedAck(member, nonce));
-                    answered.complete(false);
-                  },
-                  limit.toNanos(),
-                  TimeUnit.NANOSECONDS);
-        });
+    run(() -> {
+      long nonce = ++lastPingNonce;
+      awaitedAcks.put(new AwaitedAck(member, nonce), answered);
+      Runnable ping = () -> out.send(member, at, List.of(new Message.Ping(nonce, member)));
+      for (int i = 0; i < PINGS; i++) {
+        var unused = loop.schedule(ping, i * limit.toNanos() / (PINGS + 1), TimeUnit.NANOSECONDS);
+      }
+      var unused =
+          loop.schedule(
+              () -> {
+                awaitedAcks.remove(new AwaitedAck(member, nonce));
+                answered.complete(false);
+              },
+              limit.toNanos(),
+              TimeUnit.NANOSECONDS);
+    });
     return answered.minimalCompletionStage();
   }
 
@@ -298,23 +295,21 @@ public final class GossipLoop implements AutoCloseable {
    * immediately if the node has already left.
    */
   public CompletionStage<Void> leave(Duration limit) {
-    run(
-        () -> {
-          if (!departure.isDone()) {
-            swim.leave(System.nanoTime(), out);
-          }
-        });
+    run(() -> {
+      if (!departure.isDone()) {
+        swim.leave(System.nanoTime(), out);
+      }
+    });
     departure.completeOnTimeout(null, limit.toNanos(), TimeUnit.NANOSECONDS);
     return departure.minimalCompletionStage();
   }
 
   private void run(Runnable change) {
     try {
-      loop.execute(
-          () -> {
-            change.run();
-            publishAndReschedule();
-          });
+      loop.execute(() -> {
+        change.run();
+        publishAndReschedule();
+      });
     } catch (RejectedExecutionException e) {
       log.debug("gossip is closed");
     }
@@ -407,14 +402,13 @@ public final class GossipLoop implements AutoCloseable {
       streamedWaiting.decrementAndGet();
       return;
     }
-    run(
-        () -> {
-          streamedWaiting.decrementAndGet();
-          PacketSeal.Opened opened = seal.openStreamed(System.nanoTime(), packet, peer);
-          if (opened != null) {
-            onOpened(new PacketSource(peer, from, PacketSource.Link.STREAM), opened, packet.length);
-          }
-        });
+    run(() -> {
+      streamedWaiting.decrementAndGet();
+      PacketSeal.Opened opened = seal.openStreamed(System.nanoTime(), packet, peer);
+      if (opened != null) {
+        onOpened(new PacketSource(peer, from, PacketSource.Link.STREAM), opened, packet.length);
+      }
+    });
   }
 
   private void onOpened(PacketSource sender, PacketSeal.Opened opened, int bytes) {

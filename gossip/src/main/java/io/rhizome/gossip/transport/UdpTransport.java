@@ -112,13 +112,12 @@ final class UdpTransport {
     bytesOut += content.length;
     channel
         .writeAndFlush(new DatagramPacket(Unpooled.wrappedBuffer(content), target))
-        .addListener(
-            sent -> {
-              if (!sent.isSuccess()) {
-                unsent++;
-                log.debug("cannot send to {}: {}", target, String.valueOf(sent.cause()));
-              }
-            });
+        .addListener(sent -> {
+          if (!sent.isSuccess()) {
+            unsent++;
+            log.debug("cannot send to {}: {}", target, String.valueOf(sent.cause()));
+          }
+        });
   }
 
   /** True if the socket supports the address family. */

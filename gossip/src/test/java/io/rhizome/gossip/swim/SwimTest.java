@@ -79,11 +79,10 @@ class SwimTest {
     assertThat(status(1)).isEqualTo(Status.ALIVE);
     assertThat(out.to(1, Message.Digest.class))
         .singleElement()
-        .satisfies(
-            d ->
-                assertThat(d.entries())
-                    .extracting(e -> e.owner())
-                    .contains(id(0).prefix(), id(1).prefix()));
+        .satisfies(d ->
+            assertThat(d.entries())
+                .extracting(e -> e.owner())
+                .contains(id(0).prefix(), id(1).prefix()));
   }
 
   @Test
@@ -199,10 +198,9 @@ class SwimTest {
     hear(2, new Message.Suspect(suspectMessage(1, 2)));
     run(2 * SECOND);
     assertThat(out.packets)
-        .anyMatch(
-            packet ->
-                packet.messages().stream().anyMatch(Message.Ping.class::isInstance)
-                    && packet.messages().stream().anyMatch(Message.Challenge.class::isInstance));
+        .anyMatch(packet ->
+            packet.messages().stream().anyMatch(Message.Ping.class::isInstance)
+                && packet.messages().stream().anyMatch(Message.Challenge.class::isInstance));
   }
 
   @Test
@@ -300,12 +298,11 @@ class SwimTest {
       out.packets.clear();
     }
     assertThat(out.events)
-        .anySatisfy(
-            event ->
-                assertThat(event)
-                    .isInstanceOfSatisfying(
-                        SwimEvent.EpochRaised.class,
-                        raised -> assertThat(raised.times()).isGreaterThan(1)));
+        .anySatisfy(event ->
+            assertThat(event)
+                .isInstanceOfSatisfying(
+                    SwimEvent.EpochRaised.class,
+                    raised -> assertThat(raised.times()).isGreaterThan(1)));
   }
 
   @Test

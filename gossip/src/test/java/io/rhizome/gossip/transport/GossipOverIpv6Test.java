@@ -76,12 +76,11 @@ class GossipOverIpv6Test {
 
   private void await(int loop, int members) {
     Patience.await()
-        .until(
-            () ->
-                loops.get(loop).view().members().values().stream()
-                        .filter(member -> member.status().usable())
-                        .count()
-                    == members);
+        .until(() ->
+            loops.get(loop).view().members().values().stream()
+                    .filter(member -> member.status().usable())
+                    .count()
+                == members);
   }
 
   private static int freePort(String host) throws IOException {

@@ -213,12 +213,11 @@ public final class Demo {
     ReportTable paths = new ReportTable("by way of", "answers");
     Map<String, Integer> right = new LinkedHashMap<>();
     Map<String, Integer> served = new TreeMap<>();
-    accuracies.forEach(
-        (name, accuracy) -> {
-          right.put(name, accuracy.right());
-          accuracy.paths().forEach(paths::row);
-          accuracy.servedBy().forEach((by, count) -> served.merge(by, count, Integer::sum));
-        });
+    accuracies.forEach((name, accuracy) -> {
+      right.put(name, accuracy.right());
+      accuracy.paths().forEach(paths::row);
+      accuracy.servedBy().forEach((by, count) -> served.merge(by, count, Integer::sum));
+    });
     ReportTable engines = new ReportTable("served by", "answers");
     served.forEach(engines::row);
     narrator.text("\n" + paths + "\n" + engines);

@@ -124,10 +124,9 @@ record HolderOutage(
       Awaitility.await()
           .atMost(RETURN_LIMIT)
           .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-          .until(
-              () ->
-                  InferResponses.nodes(mesh.client(victim).infer(digits.rawRequest(0), DEADLINE))
-                      .equals(alone));
+          .until(() ->
+              InferResponses.nodes(mesh.client(victim).infer(digits.rawRequest(0), DEADLINE))
+                  .equals(alone));
       return true;
     } catch (ConditionTimeoutException e) {
       return false;
@@ -141,17 +140,16 @@ record HolderOutage(
       Narrator narrator) {
     ReportTable table =
         new ReportTable("entry", "answered", "failed", "slowest ms", "by way of " + victim);
-    survivors.forEach(
-        (name, entry) ->
-            table.row(
-                name,
-                entry.answered(),
-                entry.failed(),
-                entry.slowest().toMillis(),
-                entry.paths().entrySet().stream()
-                    .filter(path -> path.getKey().contains(victim))
-                    .mapToLong(Map.Entry::getValue)
-                    .sum()));
+    survivors.forEach((name, entry) ->
+        table.row(
+            name,
+            entry.answered(),
+            entry.failed(),
+            entry.slowest().toMillis(),
+            entry.paths().entrySet().stream()
+                .filter(path -> path.getKey().contains(victim))
+                .mapToLong(Map.Entry::getValue)
+                .sum()));
     narrator.text("\n" + table);
     survivors.forEach(
         (name, entry) -> entry.failures().forEach(why -> narrator.line("%s: %s", name, why)));

@@ -144,11 +144,10 @@ public final class MockEngine implements AutoCloseable {
 
   /** Closes all connections, and fails every later request until {@link #fail} repairs it. */
   public void crash() {
-    run(
-        () -> {
-          var unused = connections.close();
-          core.fail(Fault.FAIL);
-        });
+    run(() -> {
+      var unused = connections.close();
+      core.fail(Fault.FAIL);
+    });
   }
 
   /** Returns the current statistics. */

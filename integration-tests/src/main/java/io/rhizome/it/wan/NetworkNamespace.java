@@ -34,21 +34,19 @@ final class NetworkNamespace implements AutoCloseable {
   /** Creates a namespace that has only a loopback device, which is down. */
   static NetworkNamespace create() throws IOException {
     return new NetworkNamespace(
-        andReturn(
-            () -> {
-              LinuxCalls.unshare(LinuxCalls.CLONE_NEWNET);
-              return LinuxCalls.open(CURRENT, LinuxCalls.O_CLOEXEC);
-            }));
+        andReturn(() -> {
+          LinuxCalls.unshare(LinuxCalls.CLONE_NEWNET);
+          return LinuxCalls.open(CURRENT, LinuxCalls.O_CLOEXEC);
+        }));
   }
 
   /** Opens something in this namespace. Any thread can use the result. */
   synchronized <T> T open(Opener<T> opener) throws IOException {
     requireOpen();
-    return andReturn(
-        () -> {
-          LinuxCalls.setns(descriptor, LinuxCalls.CLONE_NEWNET);
-          return opener.open();
-        });
+    return andReturn(() -> {
+      LinuxCalls.setns(descriptor, LinuxCalls.CLONE_NEWNET);
+      return opener.open();
+    });
   }
 
   /** Runs an action that changes this thread's namespace, and changes it back. */

@@ -30,13 +30,12 @@ public final class TcpProbe {
       throws IOException, InterruptedException {
     try (ServerSocket listener = source.listen(0)) {
       FutureTask<Integer> sending =
-          new FutureTask<>(
-              () -> {
-                try (Socket socket = listener.accept()) {
-                  socket.getOutputStream().write(new byte[bytes]);
-                  return bytes;
-                }
-              });
+          new FutureTask<>(() -> {
+            try (Socket socket = listener.accept()) {
+              socket.getOutputStream().write(new byte[bytes]);
+              return bytes;
+            }
+          });
       new Thread(sending, "tcp-probe").start();
       long start = System.nanoTime();
       try (Socket socket = target.connect(source.address(), listener.getLocalPort())) {

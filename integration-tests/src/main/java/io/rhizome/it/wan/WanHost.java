@@ -117,12 +117,11 @@ public final class WanHost {
     Process process =
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile())).start();
     // The namespace finds only those processes that have entered it already, and no orphans.
-    bed.onClose(
-        () -> {
-          List<ProcessHandle> children = process.descendants().toList();
-          process.destroyForcibly();
-          children.forEach(ProcessHandle::destroyForcibly);
-        });
+    bed.onClose(() -> {
+      List<ProcessHandle> children = process.descendants().toList();
+      process.destroyForcibly();
+      children.forEach(ProcessHandle::destroyForcibly);
+    });
     return process;
   }
 

@@ -99,26 +99,25 @@ public final class WanMesh extends RealMesh {
   private static WanMesh create(Checkout checkout, List<WanHost> founders, CommandLine commandLine)
       throws IOException, InterruptedException {
     WanMesh mesh = new WanMesh(checkout, founders.get(0).site().bed());
-    return mesh.setUp(
-        () -> {
-          String hosts = commaList(founders, WanHost::address);
-          String sites = commaList(founders, host -> host.site().name());
-          List<String> init =
-              List.of(
-                  "mesh",
-                  "init",
-                  "--no-default-placement",
-                  "--hosts",
-                  hosts,
-                  "--sites",
-                  sites,
-                  mesh.directory().toString());
-          commandLine.run(init).orThrow();
-          for (WanHost founder : founders) {
-            mesh.add(founder);
-          }
-          return mesh;
-        });
+    return mesh.setUp(() -> {
+      String hosts = commaList(founders, WanHost::address);
+      String sites = commaList(founders, host -> host.site().name());
+      List<String> init =
+          List.of(
+              "mesh",
+              "init",
+              "--no-default-placement",
+              "--hosts",
+              hosts,
+              "--sites",
+              sites,
+              mesh.directory().toString());
+      commandLine.run(init).orThrow();
+      for (WanHost founder : founders) {
+        mesh.add(founder);
+      }
+      return mesh;
+    });
   }
 
   private static String commaList(List<WanHost> hosts, Function<WanHost, String> word) {

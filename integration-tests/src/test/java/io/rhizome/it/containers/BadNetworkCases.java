@@ -126,11 +126,9 @@ abstract class BadNetworkCases {
   private static void awaitDeathOfOne(Deaths before) {
     Awaitility.await("that the others declare one dead")
         .atMost(LIMIT)
-        .until(
-            () ->
-                !before.sinceAt(healthy()).isEmpty()
-                    && Arrays.stream(healthy())
-                        .allMatch(i -> mesh().membersUsable(i) == NODES - 1));
+        .until(() ->
+            !before.sinceAt(healthy()).isEmpty()
+                && Arrays.stream(healthy()).allMatch(i -> mesh().membersUsable(i) == NODES - 1));
   }
 
   private static void stayingAlive(Deaths before) {

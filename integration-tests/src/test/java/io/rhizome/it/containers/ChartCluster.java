@@ -114,11 +114,10 @@ final class ChartCluster implements AutoCloseable {
       for (int ordinal = 0; ordinal < replicas(); ordinal++) {
         int own = ordinal;
         var unused =
-            starts.submit(
-                () -> {
-                  start(own);
-                  return own;
-                });
+            starts.submit(() -> {
+              start(own);
+              return own;
+            });
       }
       for (int i = 0; i < replicas(); i++) {
         starts.take().get();

@@ -70,12 +70,11 @@ final class ChartPod implements AutoCloseable {
         create(spec.at("/containers/0"), List.of("sleep", "infinity"))
             .withNetwork(own.network())
             .withNetworkAliases(own.names().toArray(String[]::new))
-            .withCreateContainerCmdModifier(
-                command -> {
-                  command.withIpv4Address(address);
-                  // Docker would pass unknown names on to the machine's name server.
-                  Objects.requireNonNull(command.getHostConfig()).withDns("127.0.0.1");
-                });
+            .withCreateContainerCmdModifier(command -> {
+              command.withIpv4Address(address);
+              // Docker would pass unknown names on to the machine's name server.
+              Objects.requireNonNull(command.getHostConfig()).withDns("127.0.0.1");
+            });
     sandbox.start();
     attachments.stream().skip(1).forEach(this::attach);
   }
@@ -197,21 +196,20 @@ final class ChartPod implements AutoCloseable {
     GenericContainer<?> created =
         new GenericContainer<>(DockerImageName.parse(container.path("image").asText()))
             .withImagePullPolicy(wanted -> false)
-            .withCreateContainerCmdModifier(
-                command -> {
-                  command
-                      .withEntrypoint(words.get(0))
-                      .withCmd(words.subList(1, words.size()))
-                      .withUser(pod.path("runAsUser") + ":" + pod.path("runAsGroup"))
-                      .withHealthcheck(new HealthCheck().withTest(List.of("NONE")));
-                  Objects.requireNonNull(command.getHostConfig())
-                      .withReadonlyRootfs(own.path("readOnlyRootFilesystem").asBoolean())
-                      .withCapDrop(Capability.valueOf(own.at("/capabilities/drop/0").asText()))
-                      .withSecurityOpts(
-                          List.of(
-                              "no-new-privileges="
-                                  + !own.path("allowPrivilegeEscalation").asBoolean(true)));
-                });
+            .withCreateContainerCmdModifier(command -> {
+              command
+                  .withEntrypoint(words.get(0))
+                  .withCmd(words.subList(1, words.size()))
+                  .withUser(pod.path("runAsUser") + ":" + pod.path("runAsGroup"))
+                  .withHealthcheck(new HealthCheck().withTest(List.of("NONE")));
+              Objects.requireNonNull(command.getHostConfig())
+                  .withReadonlyRootfs(own.path("readOnlyRootFilesystem").asBoolean())
+                  .withCapDrop(Capability.valueOf(own.at("/capabilities/drop/0").asText()))
+                  .withSecurityOpts(
+                      List.of(
+                          "no-new-privileges="
+                              + !own.path("allowPrivilegeEscalation").asBoolean(true)));
+            });
     containers.add(created);
     return created;
   }

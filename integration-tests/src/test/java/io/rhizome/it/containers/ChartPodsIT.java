@@ -227,10 +227,9 @@ final class ChartPodsIT {
   private void awaitRelays(String node) {
     Awaitility.await("the relays of " + node)
         .atMost(LIMIT)
-        .until(
-            () ->
-                nodes(clusters.get(0).client(0)).stream()
-                    .anyMatch(info -> name(info).equals(node) && info.getRelaysCount() > 0));
+        .until(() ->
+            nodes(clusters.get(0).client(0)).stream()
+                .anyMatch(info -> name(info).equals(node) && info.getRelaysCount() > 0));
   }
 
   /** Waits until all pods see each other, two hold the model, and three can vote. */
@@ -239,12 +238,11 @@ final class ChartPodsIT {
     Awaitility.await("two copies and three voters")
         .atMost(LIMIT)
         .pollInterval(Duration.ofSeconds(1))
-        .untilAsserted(
-            () -> {
-              JsonNode status = operate(List.of("policy", "status", "--json")).json();
-              assertThat(status.path("voters")).as("%s", status).hasSize(3);
-              assertThat(copies()).isGreaterThanOrEqualTo(2);
-            });
+        .untilAsserted(() -> {
+          JsonNode status = operate(List.of("policy", "status", "--json")).json();
+          assertThat(status.path("voters")).as("%s", status).hasSize(3);
+          assertThat(copies()).isGreaterThanOrEqualTo(2);
+        });
   }
 
   private int copies() {

@@ -126,11 +126,10 @@ final class ContainerMesh implements AutoCloseable {
     Awaitility.await("policy to take its first resource")
         .atMost(READY_LIMIT)
         .ignoreExceptions()
-        .until(
-            () -> {
-              operate(1, List.of("apply", "-f", file.toString()));
-              return true;
-            });
+        .until(() -> {
+          operate(1, List.of("apply", "-f", file.toString()));
+          return true;
+        });
   }
 
   private GenericContainer<?> node(String image, String name) throws IOException {
@@ -143,18 +142,17 @@ final class ContainerMesh implements AutoCloseable {
         .withTmpFs(Map.of("/tmp", ""))
         .withEnv(Map.of("RHIZOME_API_PLAINTEXT", "true", "RHIZOME_HTTP_PLAINTEXT", "true"))
         .withEnv(NodeProcess.QUICK_JIT)
-        .withCreateContainerCmdModifier(
-            container -> {
-              HostConfig host = Objects.requireNonNull(container.getHostConfig());
-              host.withBinds(new Bind(home.toString(), new Volume("/data")))
-                  .withReadonlyRootfs(true)
-                  .withCapDrop(Capability.ALL)
-                  .withSecurityOpts(List.of("no-new-privileges:true"));
-              container.withUser(user);
-              if (!name.equals(name(HEALTH_CHECKED))) {
-                container.withHealthcheck(new HealthCheck().withTest(List.of("NONE")));
-              }
-            })
+        .withCreateContainerCmdModifier(container -> {
+          HostConfig host = Objects.requireNonNull(container.getHostConfig());
+          host.withBinds(new Bind(home.toString(), new Volume("/data")))
+              .withReadonlyRootfs(true)
+              .withCapDrop(Capability.ALL)
+              .withSecurityOpts(List.of("no-new-privileges:true"));
+          container.withUser(user);
+          if (!name.equals(name(HEALTH_CHECKED))) {
+            container.withHealthcheck(new HealthCheck().withTest(List.of("NONE")));
+          }
+        })
         .waitingFor(Wait.forLogMessage(READY, 1).withStartupTimeout(READY_LIMIT));
   }
 
@@ -321,13 +319,12 @@ final class ContainerMesh implements AutoCloseable {
   void awaitHealthy(int i) {
     Awaitility.await("health of " + name(i))
         .atMost(READY_LIMIT)
-        .untilAsserted(
-            () -> {
-              HealthState health = inspect(containers.get(i - 1)).getState().getHealth();
-              assertThat(health.getStatus())
-                  .as("%s", health.getLog().stream().map(HealthStateLog::getOutput).toList())
-                  .isEqualTo("healthy");
-            });
+        .untilAsserted(() -> {
+          HealthState health = inspect(containers.get(i - 1)).getState().getHealth();
+          assertThat(health.getStatus())
+              .as("%s", health.getLog().stream().map(HealthStateLog::getOutput).toList())
+              .isEqualTo("healthy");
+        });
   }
 
   /** Waits until all nodes consider each other usable. */

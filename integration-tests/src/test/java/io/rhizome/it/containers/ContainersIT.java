@@ -126,12 +126,11 @@ final class ContainersIT {
     Awaitility.await("an answer by way of " + ContainerMesh.name(BYSTANDER))
         .atMost(LIMIT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .untilAsserted(
-            () ->
-                assertThat(
-                        InferResponses.nodes(
-                            mesh().client(BYSTANDER).infer(digits.rawRequest(0), LIMIT)))
-                    .startsWith(ContainerMesh.name(BYSTANDER)));
+        .untilAsserted(() ->
+            assertThat(
+                    InferResponses.nodes(
+                        mesh().client(BYSTANDER).infer(digits.rawRequest(0), LIMIT)))
+                .startsWith(ContainerMesh.name(BYSTANDER)));
   }
 
   @Test
@@ -170,10 +169,9 @@ final class ContainersIT {
     Awaitility.await(ContainerMesh.name(i) + " serves by itself")
         .atMost(LIMIT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(
-            () ->
-                InferResponses.nodes(mesh().client(i).infer(digits.rawRequest(0), LIMIT))
-                    .equals(List.of(ContainerMesh.name(i))));
+        .until(() ->
+            InferResponses.nodes(mesh().client(i).infer(digits.rawRequest(0), LIMIT))
+                .equals(List.of(ContainerMesh.name(i))));
   }
 
   private static void assertNoneFailed(List<SteadyLoad.Entry> entries) {

@@ -133,16 +133,15 @@ final class ApplicationsIT {
           "question.wav");
       Awaitility.await()
           .atMost(LIMIT)
-          .until(
-              () ->
-                  mesh.tryToOperate(
-                              1,
-                              "engine",
-                              "add",
-                              "http://127.0.0.1:" + port,
-                              "--name=whisper-1=whisper-1")
-                          .exit()
-                      == 0);
+          .until(() ->
+              mesh.tryToOperate(
+                          1,
+                          "engine",
+                          "add",
+                          "http://127.0.0.1:" + port,
+                          "--name=whisper-1=whisper-1")
+                      .exit()
+                  == 0);
       Awaitility.await()
           .atMost(LIMIT)
           .until(() -> run("curl", "-s", url() + "/v1/models").contains("whisper-1"));

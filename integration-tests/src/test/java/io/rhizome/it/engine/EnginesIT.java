@@ -136,10 +136,9 @@ final class EnginesIT {
   private void awaitAnswer(String body, String part) {
     Awaitility.await()
         .atMost(LIMIT)
-        .untilAsserted(
-            () ->
-                assertThat(send("/v1/chat/completions", body, BodyHandlers.ofString()).body())
-                    .contains(part));
+        .untilAsserted(() ->
+            assertThat(send("/v1/chat/completions", body, BodyHandlers.ofString()).body())
+                .contains(part));
   }
 
   /** Short chats would not do, because they all go to the engine that seems faster. */
@@ -247,10 +246,9 @@ final class EnginesIT {
           HttpRequest.newBuilder(URI.create(url() + "/models")).header("x-api-key", key).build();
       Awaitility.await()
           .atMost(LIMIT)
-          .untilAsserted(
-              () ->
-                  assertThat(https.send(list, BodyHandlers.ofString()).body())
-                      .contains("\"aliases\":[\"Qwen/Qwen3-8B\"]"));
+          .untilAsserted(() ->
+              assertThat(https.send(list, BodyHandlers.ofString()).body())
+                  .contains("\"aliases\":[\"Qwen/Qwen3-8B\"]"));
       String body = chat(1, false).replace(MODEL, "Qwen/Qwen3-8B");
       assertThat(send("/v1/chat/completions", body, BodyHandlers.ofString()).statusCode())
           .isEqualTo(200);
@@ -315,15 +313,14 @@ final class EnginesIT {
         .getContentsBuilder()
         .addBoolContents(true);
     Map.of("text_input", "Count.", "sampling_parameters", "{\"max_tokens\":3}")
-        .forEach(
-            (name, text) ->
-                request
-                    .addInputsBuilder()
-                    .setName(name)
-                    .setDatatype("BYTES")
-                    .addShape(1)
-                    .getContentsBuilder()
-                    .addBytesContents(ByteString.copyFromUtf8(text)));
+        .forEach((name, text) ->
+            request
+                .addInputsBuilder()
+                .setName(name)
+                .setDatatype("BYTES")
+                .addShape(1)
+                .getContentsBuilder()
+                .addBytesContents(ByteString.copyFromUtf8(text)));
     ManagedChannel channel =
         NettyChannelBuilder.forAddress("127.0.0.1", mesh.node(ENTRY).apiPort())
             .usePlaintext()
@@ -336,16 +333,11 @@ final class EnginesIT {
               GRPCInferenceServiceGrpc.getModelStreamInferMethod(),
               CallOptions.DEFAULT.withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS),
               request.build())
-          .forEachRemaining(
-              response -> {
-                assertThat(response.getErrorMessage()).isEmpty();
-                texts.add(
-                    response
-                        .getInferResponse()
-                        .getRawOutputContents(0)
-                        .substring(4)
-                        .toStringUtf8());
-              });
+          .forEachRemaining(response -> {
+            assertThat(response.getErrorMessage()).isEmpty();
+            texts.add(
+                response.getInferResponse().getRawOutputContents(0).substring(4).toStringUtf8());
+          });
     } finally {
       channel.shutdownNow();
     }
@@ -379,11 +371,10 @@ final class EnginesIT {
     Awaitility.await("the engine to pause")
         .atMost(LIMIT)
         .pollInterval(Duration.ofMillis(200))
-        .until(
-            () -> {
-              long now = engine.counters().tokens();
-              return last.getAndSet(now) == now;
-            });
+        .until(() -> {
+          long now = engine.counters().tokens();
+          return last.getAndSet(now) == now;
+        });
     return last.get();
   }
 }

@@ -88,14 +88,12 @@ final class MeshPolicy {
     try {
       Awaitility.await()
           .atMost(LIMIT)
-          .until(
-              () -> {
-                SortedSet<Integer> voting = voters();
-                return voting.size() == count
-                    && voting.stream()
-                        .allMatch(
-                            i -> ask(i).filter(it -> it.getVotersCount() == count).isPresent());
-              });
+          .until(() -> {
+            SortedSet<Integer> voting = voters();
+            return voting.size() == count
+                && voting.stream()
+                    .allMatch(i -> ask(i).filter(it -> it.getVotersCount() == count).isPresent());
+          });
     } catch (ConditionTimeoutException e) {
       throw new AssertionError(voters() + " vote, not " + count + "\n" + mesh.logTails(), e);
     }

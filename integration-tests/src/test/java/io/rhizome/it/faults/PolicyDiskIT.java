@@ -78,11 +78,10 @@ final class PolicyDiskIT {
     policy.awaitSite(CRAMPED, "while-read-only");
     Awaitility.await()
         .atMost(LIMIT)
-        .untilAsserted(
-            () ->
-                assertThat(Files.readString(mesh.node(CRAMPED).log()))
-                    .contains(disk().directory().toString())
-                    .contains("Read-only file system"));
+        .untilAsserted(() ->
+            assertThat(Files.readString(mesh.node(CRAMPED).log()))
+                .contains(disk().directory().toString())
+                .contains("Read-only file system"));
     disk().remount("rw");
     policy.applySoon(CRAMPED, "writable");
     policy.awaitSite(1, "writable");

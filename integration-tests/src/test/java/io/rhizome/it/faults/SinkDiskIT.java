@@ -69,18 +69,16 @@ final class SinkDiskIT {
       }
 
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(sink(mesh).path("fault").asText())
-                      .contains("HTTP status 400", "kept free for policy"));
+          .untilAsserted(() ->
+              assertThat(sink(mesh).path("fault").asText())
+                  .contains("HTTP status 400", "kept free for policy"));
       assertThat(mesh.tryToOperate(1, "status").out()).contains("sink sink of pipeline door");
       apply(mesh, PIPELINE.formatted(broker.url(), hook.url()));
 
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(hook.results().stream().map(r -> r.path("topic").asText()).distinct())
-                      .containsExactlyElementsOf(topics));
+          .untilAsserted(() ->
+              assertThat(hook.results().stream().map(r -> r.path("topic").asText()).distinct())
+                  .containsExactlyElementsOf(topics));
       await().until(() -> sink(mesh).path("fault").asText().isEmpty());
       assertThat(sink(mesh).path("dropped").asLong()).isZero();
     } finally {

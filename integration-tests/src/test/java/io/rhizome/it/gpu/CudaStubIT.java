@@ -125,10 +125,9 @@ final class CudaStubIT {
   private static void awaitOutput(OneNode one, String pattern, String... command) {
     Awaitility.await()
         .atMost(OneNode.LIMIT)
-        .untilAsserted(
-            () ->
-                assertThat(one.mesh().tryToOperate(1, command).out().replaceAll("\\s+", " "))
-                    .containsPattern(pattern));
+        .untilAsserted(() ->
+            assertThat(one.mesh().tryToOperate(1, command).out().replaceAll("\\s+", " "))
+                .containsPattern(pattern));
   }
 
   private static HttpResponse<String> infer(OneNode one, int width) throws Exception {

@@ -218,15 +218,14 @@ final class HomeIT {
   /** Waits until the machine's own port lists these two models, or only this one. */
   private void awaitModels(HomeMachine machine, String... models) {
     patiently()
-        .untilAsserted(
-            () -> {
-              Command list =
-                  machine.run("curl", "-fsS", "--max-time", "60", "127.0.0.1:8000/v1/models");
-              assertThat(list.exit()).as(list.err()).isZero();
-              assertThat(list.json().path("data"))
-                  .extracting(model -> model.at("/aliases/0").asText())
-                  .containsExactlyInAnyOrder(models);
-            });
+        .untilAsserted(() -> {
+          Command list =
+              machine.run("curl", "-fsS", "--max-time", "60", "127.0.0.1:8000/v1/models");
+          assertThat(list.exit()).as(list.err()).isZero();
+          assertThat(list.json().path("data"))
+              .extracting(model -> model.at("/aliases/0").asText())
+              .containsExactlyInAnyOrder(models);
+        });
   }
 
   private static ConditionFactory patiently() {

@@ -215,9 +215,8 @@ final class FirstStepsIT {
     Awaitility.await("the node to show its new certificate")
         .atMost(LIMIT)
         .ignoreExceptionsInstanceOf(SSLHandshakeException.class)
-        .until(
-            () ->
-                https.send(describe(OTHER_HOST, key), BodyHandlers.ofString()).statusCode() == 200);
+        .until(() ->
+            https.send(describe(OTHER_HOST, key), BodyHandlers.ofString()).statusCode() == 200);
 
     Files.delete(mesh.resolve("ca.key"));
     Command replaced =

@@ -347,12 +347,12 @@ final class GuidesIT {
     Files.writeString(
         home.resolve("train.py"),
         """
-    import joblib, pandas
-    from sklearn.linear_model import LogisticRegression
-    rows = pandas.DataFrame({"months": range(40), "calls": [i % 7 for i in range(40)]}, dtype=float)
-    joblib.dump(LogisticRegression().fit(rows, (rows.months < 20).astype(int)), "churn.joblib")
-    rows.to_csv("customers.csv", index=False)
-    """);
+        import joblib, pandas
+        from sklearn.linear_model import LogisticRegression
+        rows = pandas.DataFrame({"months": range(40), "calls": [i % 7 for i in range(40)]}, dtype=float)
+        joblib.dump(LogisticRegression().fit(rows, (rows.months < 20).astype(int)), "churn.joblib")
+        rows.to_csv("customers.csv", index=False)
+        """);
     type("python train.py", "rhizome up &");
     reader
         .skip(" sentiment", "the model is a download, which the stage `import` pulls")

@@ -95,11 +95,10 @@ final class Terminal {
     Awaitility.await()
         .pollDelay(Duration.ZERO)
         .atMost(LIMIT)
-        .untilAsserted(
-            () ->
-                assertThat(pattern.matcher(screen().substring(start)).results().count())
-                    .as("matches of '%s' in:%n%s", pattern, screen())
-                    .isGreaterThanOrEqualTo(count));
+        .untilAsserted(() ->
+            assertThat(pattern.matcher(screen().substring(start)).results().count())
+                .as("matches of '%s' in:%n%s", pattern, screen())
+                .isGreaterThanOrEqualTo(count));
   }
 
   /** Returns all output. A process may be half-way through a character, so decoding is lenient. */

@@ -158,12 +158,11 @@ final class FetchIT {
   private static void assertThatServesRight(int node) {
     Awaitility.await("an answer of " + mesh.node(node).name() + " itself")
         .atMost(LIMIT)
-        .until(
-            () -> {
-              var answer = mesh.client(node).infer(digits.rawRequest(0), LIMIT);
-              assertThat(digits.difference(0, answer)).isLessThan(1e-4);
-              return InferResponses.servedBy(answer).equals(mesh.node(node).name());
-            });
+        .until(() -> {
+          var answer = mesh.client(node).infer(digits.rawRequest(0), LIMIT);
+          assertThat(digits.difference(0, answer)).isLessThan(1e-4);
+          return InferResponses.servedBy(answer).equals(mesh.node(node).name());
+        });
   }
 
   private static Path blob(int node) throws IOException {

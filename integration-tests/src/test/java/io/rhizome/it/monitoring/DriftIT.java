@@ -65,19 +65,17 @@ final class DriftIT {
       mesh.node(INSIDE).start();
       mesh.node(INSIDE).awaitReady(Duration.ofMinutes(2));
 
-      eventually(
-          () ->
-              assertThat(mesh.ask(INSIDE, "drift", "show", "digits").out())
-                  .containsPattern("inputs +shop +drifting .* pixels ")
-                  .containsPattern("(?s)outputs +shop +drifting .* classification = 1: share"));
+      eventually(() ->
+          assertThat(mesh.ask(INSIDE, "drift", "show", "digits").out())
+              .containsPattern("inputs +shop +drifting .* pixels ")
+              .containsPattern("(?s)outputs +shop +drifting .* classification = 1: share"));
       assertThat(mesh.ask(INSIDE, "status").out())
           .contains("the inputs of model digits version 1 have drifted at site shop")
           .doesNotContain("in pixels");
-      eventually(
-          () ->
-              assertThat(mesh.ask(OUTSIDE, "drift", "show", "--json").out())
-                  .contains("drifting", "withheld")
-                  .doesNotContain("pixels", "classification"));
+      eventually(() ->
+          assertThat(mesh.ask(OUTSIDE, "drift", "show", "--json").out())
+              .contains("drifting", "withheld")
+              .doesNotContain("pixels", "classification"));
       assertThat(mesh.operate(OUTSIDE, "drift", "reset", "digits").out())
           .containsPattern("inputs +shop +learning");
       assertThat(mesh.ask(INSIDE, "drift", "show").out()).doesNotContain("drifting");

@@ -78,9 +78,9 @@ final class MonitoringServers implements AutoCloseable {
         Files.writeString(
             directory.resolve("alertmanager.yml"),
             """
-        route: {receiver: hook, group_by: ['...'], group_wait: 0s, group_interval: 1s}
-        receivers: [{name: hook, webhook_configs: [{url: '%s/alertmanager'}]}]
-        """
+            route: {receiver: hook, group_by: ['...'], group_wait: 0s, group_interval: 1s}
+            receivers: [{name: hook, webhook_configs: [{url: '%s/alertmanager'}]}]
+            """
                 .formatted(webhookUrl()));
     start(
         "prometheus-alertmanager",

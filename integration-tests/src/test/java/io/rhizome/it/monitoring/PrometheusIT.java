@@ -84,11 +84,10 @@ final class PrometheusIT {
     await().until(() -> servers.query("sum(up)").at("/data/result/0/value/1").asInt() == 4);
     for (String board : List.of("rhizome", "region", "mesh")) {
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(countQueriesWithData(board))
-                      .as("queries of %s with data", board)
-                      .isGreaterThanOrEqualTo(4));
+          .untilAsserted(() ->
+              assertThat(countQueriesWithData(board))
+                  .as("queries of %s with data", board)
+                  .isGreaterThanOrEqualTo(4));
     }
   }
 
@@ -114,50 +113,46 @@ final class PrometheusIT {
         Files.writeString(
             mesh.directory().resolve("alerts.yaml"),
             """
-        {kind: Receiver, name: am, spec: {type: alertmanager, url: '%s'}}
-        ---
-        {kind: Receiver, name: hook, spec: {url: '%s/direct', tokenSecret: hook}}
-        ---
-        {kind: Alert, name: paused, spec: {problem: node-paused, for: 0s, severity: warning}}
-        """
+            {kind: Receiver, name: am, spec: {type: alertmanager, url: '%s'}}
+            ---
+            {kind: Receiver, name: hook, spec: {url: '%s/direct', tokenSecret: hook}}
+            ---
+            {kind: Alert, name: paused, spec: {problem: node-paused, for: 0s, severity: warning}}
+            """
                 .formatted(servers.alertmanagerUrl(), servers.webhookUrl()));
     mesh.operate(2, "apply", "-f", policy.toString());
     mesh.operate(2, "node", "pause");
 
     await()
-        .until(
-            () ->
-                statuses("/alertmanager", "paused").contains("firing")
-                    && statuses("/direct", "paused").contains("firing"));
+        .until(() ->
+            statuses("/alertmanager", "paused").contains("firing")
+                && statuses("/direct", "paused").contains("firing"));
     String admin = "http://127.0.0.1:" + mesh.node(1).httpPort() + "/admin/v1/";
     await()
         .until(
             () -> servers.get(admin + "problems").findValuesAsText("kind").contains("node-paused"));
     await()
-        .untilAsserted(
-            () ->
-                assertThat(mesh.ask(1, "status").out())
-                    .startsWith("SEVERITY")
-                    .contains("node-2", "rhizome node resume"));
+        .untilAsserted(() ->
+            assertThat(mesh.ask(1, "status").out())
+                .startsWith("SEVERITY")
+                .contains("node-2", "rhizome node resume"));
     assertThat(mesh.ask(1, "alert", "list").out())
         .containsPattern("paused +node-paused +node-2 +b +firing");
     await()
-        .until(
-            () ->
-                !servers
-                    .query("rhizome_problem{kind='node-paused',site='b'}")
-                    .at("/data/result")
-                    .isEmpty());
+        .until(() ->
+            !servers
+                .query("rhizome_problem{kind='node-paused',site='b'}")
+                .at("/data/result")
+                .isEmpty());
 
     mesh.operate(2, "node", "resume");
     assertThat(mesh.operate(2, "alert", "test", "hook").out()).contains("took a test alert");
     assertThat(mesh.operate(2, "alert", "silence", "disk-full", "--for", "1h").out())
         .contains("ends at");
     await()
-        .until(
-            () ->
-                statuses("/alertmanager", "paused").contains("resolved")
-                    && statuses("/direct", "paused").contains("resolved"));
+        .until(() ->
+            statuses("/alertmanager", "paused").contains("resolved")
+                && statuses("/direct", "paused").contains("resolved"));
     await().until(() -> statuses("/direct", "test").equals(List.of("firing", "resolved")));
     assertThat(servers.arrivals)
         .filteredOn(arrival -> arrival.path().equals("/direct"))

@@ -143,12 +143,10 @@ public final class Scrape {
     samples.values().stream()
         .filter(sample -> sample.name().equals(name + "_bucket"))
         .filter(sample -> value.equals(sample.labels().get(label)))
-        .forEach(
-            sample ->
-                buckets.put(
-                    Double.valueOf(
-                        sample.labels().getOrDefault("le", "").replace("Inf", "Infinity")),
-                    sample.value()));
+        .forEach(sample ->
+            buckets.put(
+                Double.valueOf(sample.labels().getOrDefault("le", "").replace("Inf", "Infinity")),
+                sample.value()));
     return Collections.unmodifiableSortedMap(buckets);
   }
 }

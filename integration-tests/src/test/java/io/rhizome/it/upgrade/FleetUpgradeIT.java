@@ -49,17 +49,16 @@ final class FleetUpgradeIT {
     try (WanMesh mesh =
         WanMesh.createWith(
             checkout, old, bed -> List.of(bed.addSite("hq", WanLink.ofMillis(0)).addHost()))) {
-      mesh.setUp(
-          () -> {
-            found(mesh, old);
-            // A new ship first meets an old head office.
-            for (List<Integer> wave : List.of(List.of(2), List.of(1), List.of(3, 4, 5))) {
-              upgrade(wave.stream().map(mesh::node).toList());
-              assertWorks(mesh, "key-" + wave.get(0));
-            }
-            assertHealed(mesh);
-            return mesh;
-          });
+      mesh.setUp(() -> {
+        found(mesh, old);
+        // A new ship first meets an old head office.
+        for (List<Integer> wave : List.of(List.of(2), List.of(1), List.of(3, 4, 5))) {
+          upgrade(wave.stream().map(mesh::node).toList());
+          assertWorks(mesh, "key-" + wave.get(0));
+        }
+        assertHealed(mesh);
+        return mesh;
+      });
     }
   }
 
@@ -110,41 +109,38 @@ final class FleetUpgradeIT {
               .POST(HttpRequest.BodyPublishers.ofByteArray(image))
               .build();
       await()
-          .untilAsserted(
-              () -> {
-                HttpResponse<String> answer =
-                    node.http().send(request, HttpResponse.BodyHandlers.ofString());
-                assertThat(answer.statusCode())
-                    .as("%s: %s", node.name(), answer.body())
-                    .isEqualTo(status);
-              });
+          .untilAsserted(() -> {
+            HttpResponse<String> answer =
+                node.http().send(request, HttpResponse.BodyHandlers.ofString());
+            assertThat(answer.statusCode())
+                .as("%s: %s", node.name(), answer.body())
+                .isEqualTo(status);
+          });
     }
   }
 
   private static void assertHealed(WanMesh mesh) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        new ObjectMapper()
-                            .readTree(mesh.node(1).get("/admin/v1/policy/status").body())
-                            .required("voters"))
-                    .singleElement()
-                    .asString()
-                    .contains(mesh.node(1).process().key().id().toString()));
+        .untilAsserted(() ->
+            assertThat(
+                    new ObjectMapper()
+                        .readTree(mesh.node(1).get("/admin/v1/policy/status").body())
+                        .required("voters"))
+                .singleElement()
+                .asString()
+                .contains(mesh.node(1).process().key().id().toString()));
     // A ship follows only itself and the head office.
     await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        mesh.node(2)
-                            .get("/metrics")
-                            .body()
-                            .lines()
-                            .filter(line -> line.startsWith("rhizome_members{status=\"alive\"}")))
-                    .singleElement()
-                    .asString()
-                    .containsPattern(" 2\\b"));
+        .untilAsserted(() ->
+            assertThat(
+                    mesh.node(2)
+                        .get("/metrics")
+                        .body()
+                        .lines()
+                        .filter(line -> line.startsWith("rhizome_members{status=\"alive\"}")))
+                .singleElement()
+                .asString()
+                .containsPattern(" 2\\b"));
   }
 
   private static String operate(WanMesh mesh, String... arguments) {

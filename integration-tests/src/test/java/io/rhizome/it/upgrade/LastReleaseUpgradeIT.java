@@ -159,11 +159,10 @@ final class LastReleaseUpgradeIT {
       for (int from = first; from < end; from += 550) {
         int to = Math.min(end, from + 550);
         broker.publish("meters", IntStream.range(from, to).mapToObj("[%d]"::formatted).toList());
-        Fleet.await(
-            () ->
-                mesh.tryToOperate(OFFICE, "pipeline", "status", "meters")
-                    .out()
-                    .contains("queued: " + (to - first) + " "));
+        Fleet.await(() ->
+            mesh.tryToOperate(OFFICE, "pipeline", "status", "meters")
+                .out()
+                .contains("queued: " + (to - first) + " "));
       }
     }
 
@@ -206,12 +205,11 @@ final class LastReleaseUpgradeIT {
         beforeEach.run();
         // A crash counts once the release has noted that it serves.
         String noted = "probation\\.\\w+\\.0\\.%d\\.(?!stopped).*".formatted(crash);
-        await(
-            () -> {
-              try (Stream<Path> files = Files.list(node.directory().resolve("releases"))) {
-                return files.anyMatch(file -> String.valueOf(file.getFileName()).matches(noted));
-              }
-            });
+        await(() -> {
+          try (Stream<Path> files = Files.list(node.directory().resolve("releases"))) {
+            return files.anyMatch(file -> String.valueOf(file.getFileName()).matches(noted));
+          }
+        });
         ProcessHandle first = ProcessHandle.of(node.pid()).orElseThrow();
         Stream.concat(Stream.of(first), first.descendants())
             .filter(process -> process.info().command().orElse("").endsWith("/java"))

@@ -189,10 +189,9 @@ final class SelfUpgradeIT {
     mesh.awaitReady();
     // A leaf looks for the other holders of its models before it switches.
     for (WanNode holder : List.of(linked, aboard.get(0))) {
-      RealMesh.repeatUntilDone(
-          () ->
-              holder.tryToOperateInProcess(
-                  "model", "push", example(releases), "--name", holder.host().site().name()));
+      RealMesh.repeatUntilDone(() ->
+          holder.tryToOperateInProcess(
+              "model", "push", example(releases), "--name", holder.host().site().name()));
     }
     RealMesh.repeatUntilDone(() -> aboard.get(1).tryToOperateInProcess("model", "load", "c"));
     atSea.cut();
@@ -276,10 +275,9 @@ final class SelfUpgradeIT {
   private static WanNode join(LaterReleases releases, WanMesh mesh, WanNode seed, WanSite site)
       throws Exception {
     String token =
-        RealMesh.repeatUntilDone(
-                () ->
-                    seed.tryToOperateInProcess(
-                        "token", "create", "--label", "site=" + site.name(), "--no-vote"))
+        RealMesh.repeatUntilDone(() ->
+                seed.tryToOperateInProcess(
+                    "token", "create", "--label", "site=" + site.name(), "--no-vote"))
             .out();
     WanNode node = mesh.add(site.addHost());
     install(releases, node.process());
@@ -391,15 +389,13 @@ final class SelfUpgradeIT {
 
     byte[] failing = overflowingRequest();
     assertThatThrownBy(() -> rest.infer("digits", failing)).hasMessageContaining("answered 500");
-    await(
-        () -> {
-          assertThatThrownBy(() -> rest.infer("digits", failing)).isInstanceOf(IOException.class);
-          return Files.exists(mesh.node(1).directory().resolve("releases/failed.requests"));
-        });
-    await(
-        () ->
-            status.call().contains("most requests")
-                && LaterReleases.versionOf(mesh.node(1)).equals(installed));
+    await(() -> {
+      assertThatThrownBy(() -> rest.infer("digits", failing)).isInstanceOf(IOException.class);
+      return Files.exists(mesh.node(1).directory().resolve("releases/failed.requests"));
+    });
+    await(() ->
+        status.call().contains("most requests")
+            && LaterReleases.versionOf(mesh.node(1)).equals(installed));
     StoredMeshIT.await("the metric")
         .until(() -> rest.get("/metrics").contains("rhizome_upgrade_failed 1"));
   }

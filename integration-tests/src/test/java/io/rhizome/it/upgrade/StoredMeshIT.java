@@ -194,10 +194,8 @@ final class StoredMeshIT {
   private static void assertHasPolicyEngineAndJob(LocalMesh mesh) throws Exception {
     RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(3));
     await("policy")
-        .until(
-            () ->
-                resources(mesh, 3)
-                    .containsAll(List.of("Tenant/acme", "Model/prod", "Pipeline/door")));
+        .until(() ->
+            resources(mesh, 3).containsAll(List.of("Tenant/acme", "Model/prod", "Pipeline/door")));
     await("engine").until(() -> !rest.chat("talk").isEmpty());
     await("job").until(() -> rest.done("done1") == FINISHED_ITEMS);
     await("results").untilAsserted(() -> assertEachItemHasOneResult(rest, "done1", FINISHED_ITEMS));
@@ -236,10 +234,8 @@ final class StoredMeshIT {
           Files.writeString(mesh.directory().resolve("door.yaml"), DOOR.formatted(hook.url()));
       RealMesh.repeatUntilDone(() -> mesh.tryToOperate(1, "apply", "-f", door.toString()));
       await("the stored results")
-          .until(
-              () ->
-                  hook.results().stream().map(result -> result.path("id")).distinct().count()
-                      == 20);
+          .until(() ->
+              hook.results().stream().map(result -> result.path("id")).distinct().count() == 20);
     }
   }
 

@@ -124,12 +124,11 @@ final class ConnectIT {
 
     await()
         .atMost(LIMIT)
-        .untilAsserted(
-            () -> {
-              EntryList list = entries.listEntries(request).getList();
-              assertThat(list.getNodesList()).extracting(EntryNode::getSite).containsExactly("a");
-              assertThat(list.getUnrepeatableModelsList()).containsExactly("ledger");
-            });
+        .untilAsserted(() -> {
+          EntryList list = entries.listEntries(request).getList();
+          assertThat(list.getNodesList()).extracting(EntryNode::getSite).containsExactly("a");
+          assertThat(list.getUnrepeatableModelsList()).containsExactly("ledger");
+        });
   }
 
   private HttpRequest digitRequest(int port) throws IOException {

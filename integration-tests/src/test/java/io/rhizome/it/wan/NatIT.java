@@ -121,7 +121,8 @@ final class NatIT {
     String chat =
         """
         {"model": "chat", "stream": true, "max_tokens": 20,
-         "messages": [{"role": "user", "content": "hello"}]}""";
+         "messages": [{"role": "user", "content": "hello"}]}\
+        """;
     HttpResponse<String> answer = caller.post("/v1/chat/completions", chat.getBytes(UTF_8));
 
     assertThat(answer.body()).contains("chat.completion.chunk").contains("data: [DONE]");

@@ -39,11 +39,10 @@ final class ThinLinkIT {
 
         await()
             .atMost(LIMIT)
-            .untilAsserted(
-                () ->
-                    assertThat(aboard.operate("node", "ls", "--links").out())
-                        .containsPattern("node-1 +port +ship .* thin +\\d+ B/s .* GB .*gossip \\d+")
-                        .containsPattern("node-2 +ship +port .* thin "));
+            .untilAsserted(() ->
+                assertThat(aboard.operate("node", "ls", "--links").out())
+                    .containsPattern("node-1 +port +ship .* thin +\\d+ B/s .* GB .*gossip \\d+")
+                    .containsPattern("node-2 +ship +port .* thin "));
 
         aboard.tryToApply("kind: Tenant\nname: crew\nspec: {}\n").orThrow();
         mesh.awaitHolders(Digits.MODEL, 1);

@@ -43,10 +43,8 @@ final class WanJoinIT {
       // The node tells all clients to retry until the policy has crossed the thin link.
       await()
           .atMost(SOON)
-          .untilAsserted(
-              () ->
-                  assertThat(mesh.rhizome(joined.host(), "status").err())
-                      .contains("needs an API key"));
+          .untilAsserted(() ->
+              assertThat(mesh.rhizome(joined.host(), "status").err()).contains("needs an API key"));
 
       far.setLink(WanLink.ofMillis(10));
       founder.operate("node", "certify", "node-2");
@@ -66,20 +64,12 @@ final class WanJoinIT {
       String address = joined.host().address() + ":" + WanNode.API_PORT;
       await()
           .atMost(SOON)
-          .untilAsserted(
-              () -> {
-                Command status =
-                    mesh.rhizome(
-                        joined.host(),
-                        "status",
-                        "--node",
-                        address,
-                        "--ca",
-                        ca,
-                        "--api-key",
-                        viewer);
-                assertThat(status.out()).as(status.err()).contains("node-2");
-              });
+          .untilAsserted(() -> {
+            Command status =
+                mesh.rhizome(
+                    joined.host(), "status", "--node", address, "--ca", ca, "--api-key", viewer);
+            assertThat(status.out()).as(status.err()).contains("node-2");
+          });
     }
   }
 }

@@ -32,15 +32,14 @@ final class WanMovesIT {
         WanHost second = mesh.node(2).host();
         await()
             .atMost(Duration.ofMinutes(3))
-            .untilAsserted(
-                () ->
-                    assertThat(
-                            mesh.rhizome(
-                                    second, "doctor", mesh.directory().resolve("node-2").toString())
-                                .out())
-                        .contains(
-                            "reaches " + second.address() + ":7700 by TCP",
-                            "reaches " + second.address() + ":7700 by UDP"));
+            .untilAsserted(() ->
+                assertThat(
+                        mesh.rhizome(
+                                second, "doctor", mesh.directory().resolve("node-2").toString())
+                            .out())
+                    .contains(
+                        "reaches " + second.address() + ":7700 by TCP",
+                        "reaches " + second.address() + ":7700 by UDP"));
       }
     }
   }

@@ -133,11 +133,10 @@ public final class Campaign implements Callable<Integer> {
         for (; running < parallel && unplayed.hasNext(); running++) {
           long seed = unplayed.next();
           var unused =
-              played.submit(
-                  () -> {
-                    playAndShrink(seed);
-                    return seed;
-                  });
+              played.submit(() -> {
+                playAndShrink(seed);
+                return seed;
+              });
         }
         played.take().get();
       }

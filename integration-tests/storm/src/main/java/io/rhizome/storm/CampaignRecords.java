@@ -84,12 +84,10 @@ record CampaignRecords(Path directory) {
     all.stream()
         .filter(Outcome::failed)
         .collect(Collectors.groupingBy(Outcome::promise, TreeMap::new, Collectors.toList()))
-        .forEach(
-            (promise, seeds) -> {
-              text.append(promise).append(": ").append(seeds.size()).append('\n');
-              seeds.forEach(
-                  one -> text.append("  %s  # at %s\n".formatted(one.replay(), one.build())));
-            });
+        .forEach((promise, seeds) -> {
+          text.append(promise).append(": ").append(seeds.size()).append('\n');
+          seeds.forEach(one -> text.append("  %s  # at %s\n".formatted(one.replay(), one.build())));
+        });
     int window = Math.min(WINDOW, all.size());
     return text
         + String.format(

@@ -34,11 +34,10 @@ final class Cores {
     return Executors.newFixedThreadPool(
         storms,
         work ->
-            new Thread(
-                () -> {
-                  OWN.set(free.poll());
-                  work.run();
-                }));
+            new Thread(() -> {
+              OWN.set(free.poll());
+              work.run();
+            }));
   }
 
   /** Returns the words that start a command on the calling thread's core, if it has one. */
@@ -53,10 +52,9 @@ final class Cores {
         .filter(line -> line.startsWith(ALLOWED))
         .flatMap(line -> Arrays.stream(line.substring(ALLOWED.length()).strip().split(",", -1)))
         .map(range -> range.split("-", -1))
-        .flatMapToInt(
-            ends ->
-                IntStream.rangeClosed(
-                    Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1])))
+        .flatMapToInt(ends ->
+            IntStream.rangeClosed(
+                Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1])))
         .boxed()
         .toList();
   }

@@ -120,10 +120,9 @@ public final class Storm implements Scenario {
     }
     List<String> leftOut =
         OPTIONAL.stream()
-            .filter(
-                name ->
-                    world.option("activities").isPresent()
-                        || world.random("without " + name).nextBoolean())
+            .filter(name ->
+                world.option("activities").isPresent()
+                    || world.random("without " + name).nextBoolean())
             .toList();
     world
         .choice("activities", chosen.keySet(), "check the spelling and --mesh")

@@ -136,9 +136,8 @@ public final class WorldJvm {
     /** The lines that say what went wrong. */
     public String failures() {
       return lines.stream()
-          .filter(
-              line ->
-                  Stream.of("reached ", "strike ", "measured ", "end ").noneMatch(line::startsWith))
+          .filter(line ->
+              Stream.of("reached ", "strike ", "measured ", "end ").noneMatch(line::startsWith))
           .collect(Collectors.joining("\n"));
     }
 

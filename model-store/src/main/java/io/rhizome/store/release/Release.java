@@ -142,12 +142,11 @@ public record Release(
     parameters.put("platform", platform);
     parameters.put("downgradeFrom", downgradeFrom);
     parameters.put("oldestReplaceable", oldestReplaceable);
-    files.forEach(
-        (path, entry) ->
-            parameters.put(
-                FILE + path,
-                (entry.executable() ? EXECUTABLE : "")
-                    + (entry.bytes() == 0 ? "" : entry.stored().name())));
+    files.forEach((path, entry) ->
+        parameters.put(
+            FILE + path,
+            (entry.executable() ? EXECUTABLE : "")
+                + (entry.bytes() == 0 ? "" : entry.stored().name())));
     List<Manifest.File> stored =
         files.values().stream()
             .filter(entry -> entry.bytes() > 0)
@@ -166,12 +165,11 @@ public record Release(
     manifest.files().forEach(file -> stored.put(file.name(), file));
     SortedMap<String, String> parameters = manifest.parameters();
     SortedMap<String, Entry> files = new TreeMap<>();
-    parameters.forEach(
-        (key, value) -> {
-          if (key.startsWith(FILE)) {
-            files.put(key.substring(FILE.length()), entry(value, stored));
-          }
-        });
+    parameters.forEach((key, value) -> {
+      if (key.startsWith(FILE)) {
+        files.put(key.substring(FILE.length()), entry(value, stored));
+      }
+    });
     return new Release(
         parameters.getOrDefault("version", ""),
         parameters.getOrDefault("platform", ""),

@@ -236,15 +236,14 @@ public final class RhizomeClient implements AutoCloseable {
       throws IOException, InterruptedException {
     boolean fresh = spec.getId().isEmpty();
     JobSpec named = fresh ? spec.toBuilder().setId(JobUpload.newId()).build() : spec;
-    return mesh.atOneNode(
-        node -> {
-          try {
-            return new JobUpload(node, UploadProgress.NONE, retries())
-                .send(named, new IteratedItems(items), fresh);
-          } catch (StatusException e) {
-            throw unchecked(e);
-          }
-        });
+    return mesh.atOneNode(node -> {
+      try {
+        return new JobUpload(node, UploadProgress.NONE, retries())
+            .send(named, new IteratedItems(items), fresh);
+      } catch (StatusException e) {
+        throw unchecked(e);
+      }
+    });
   }
 
   /** Returns a job's current state. */

@@ -448,18 +448,17 @@ public final class Admission<W> {
     int[] rows = {batch.rows()};
     List<Ticket<W>> sharing =
         queue(ticket.priority())
-            .pollAll(
-                other -> {
-                  Batch own = other.batch();
-                  if (own == null
-                      || rows[0] + own.rows() > batch.mostRows()
-                      || !own.kind().equals(batch.kind())
-                      || other.deadlineNanos() - nowNanos <= 0) {
-                    return false;
-                  }
-                  rows[0] += own.rows();
-                  return true;
-                });
+            .pollAll(other -> {
+              Batch own = other.batch();
+              if (own == null
+                  || rows[0] + own.rows() > batch.mostRows()
+                  || !own.kind().equals(batch.kind())
+                  || other.deadlineNanos() - nowNanos <= 0) {
+                return false;
+              }
+              rows[0] += own.rows();
+              return true;
+            });
     for (Ticket<W> other : sharing) {
       onDequeued(other);
       Objects.requireNonNull(other.shedder).onStart(nowNanos, nowNanos - other.queuedNanos);

@@ -93,20 +93,19 @@ public final class CrashGuard {
     round++;
     crashed.clear();
     new LinkedHashMap<>(unfinished)
-        .forEach(
-            (load, heardRound) -> {
-              Member.Status status =
-                  membership
-                      .member(load.node())
-                      .filter(member -> LoadHistory.bootEpochOf(member) <= load.bootEpoch())
-                      .map(Member::status)
-                      .orElse(Member.Status.DEAD);
-              if (status == Member.Status.DEAD || status == Member.Status.SUSPECT) {
-                crashed.add(load);
-              } else if (status == Member.Status.LEFT || round - heardRound > SILENT_ROUNDS) {
-                unfinished.remove(load);
-              }
-            });
+        .forEach((load, heardRound) -> {
+          Member.Status status =
+              membership
+                  .member(load.node())
+                  .filter(member -> LoadHistory.bootEpochOf(member) <= load.bootEpoch())
+                  .map(Member::status)
+                  .orElse(Member.Status.DEAD);
+          if (status == Member.Status.DEAD || status == Member.Status.SUSPECT) {
+            crashed.add(load);
+          } else if (status == Member.Status.LEFT || round - heardRound > SILENT_ROUNDS) {
+            unfinished.remove(load);
+          }
+        });
     crashed.stream().limit(Math.max(0, crashed.size() - MAX_CRASHED)).forEach(unfinished::remove);
     crashed.retainAll(unfinished.keySet());
   }

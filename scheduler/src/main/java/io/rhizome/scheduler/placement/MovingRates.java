@@ -30,12 +30,11 @@ public final class MovingRates {
     double kept = StrictMath.exp(-seconds / WINDOW_SECONDS);
     rates.replaceAll((key, rate) -> rate * kept);
     rates.values().removeIf(rate -> rate < MIN_RATE);
-    amounts.forEach(
-        (key, amount) -> {
-          if (amount > 0 && (rates.size() < MAX_KEYS || rates.containsKey(key))) {
-            rates.merge(key, (1 - kept) * amount / seconds, Double::sum);
-          }
-        });
+    amounts.forEach((key, amount) -> {
+      if (amount > 0 && (rates.size() < MAX_KEYS || rates.containsKey(key))) {
+        rates.merge(key, (1 - kept) * amount / seconds, Double::sum);
+      }
+    });
   }
 
   /** A live view of the amounts a second. */

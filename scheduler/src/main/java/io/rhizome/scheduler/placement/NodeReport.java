@@ -60,12 +60,11 @@ public record NodeReport(
   /** Returns this report with the replicas and demand of some models only. */
   public NodeReport only(Predicate<String> models) {
     Map<VersionKey, Double> asked = new LinkedHashMap<>();
-    demand.forEach(
-        (key, rate) -> {
-          if (models.test(key.model())) {
-            asked.put(key, rate);
-          }
-        });
+    demand.forEach((key, rate) -> {
+      if (models.test(key.model())) {
+        asked.put(key, rate);
+      }
+    });
     List<Replica> held =
         replicas.stream().filter(replica -> models.test(replica.key().model())).toList();
     return new NodeReport(

@@ -81,9 +81,8 @@ public final class PlacementPlanner {
 
   private PlacementPlan run(PlacementPolicy policy) {
     List<ModelSearch> searches = new ArrayList<>();
-    mesh.models.forEach(
-        (model, versions) ->
-            policy.rule(model).ifPresent(rule -> searches.add(begin(model, versions, rule))));
+    mesh.models.forEach((model, versions) ->
+        policy.rule(model).ifPresent(rule -> searches.add(begin(model, versions, rule))));
     searches.forEach(this::finish);
     return new PlacementPlan(List.copyOf(moves), List.copyOf(deferred), List.copyOf(targets));
   }
@@ -178,11 +177,9 @@ public final class PlacementPlanner {
   private static SortedMap<Long, List<NodeId>> holders(
       SortedMap<Long, VersionLedger> versions, Predicate<Replica.State> state) {
     SortedMap<Long, List<NodeId>> holders = new TreeMap<>();
-    versions.forEach(
-        (number, version) ->
-            holders.put(
-                number,
-                version.holders(state).stream().map(node -> node.node.id()).sorted().toList()));
+    versions.forEach((number, version) ->
+        holders.put(
+            number, version.holders(state).stream().map(node -> node.node.id()).sorted().toList()));
     holders.values().removeIf(List::isEmpty);
     return holders;
   }

@@ -296,11 +296,10 @@ final class ReplicaSearch {
     if (holders.stream().filter(node -> node.site == site).allMatch(this::isBusy)) {
       List<NodeLedger> nodes = mesh.select(rule.nodes()).bySite().getOrDefault(site, List.of());
       bestNode(nodes, node -> exceeded(holdersWith(node)).isEmpty(), new FailureDomains(holders))
-          .ifPresent(
-              node -> {
-                moves.add(reserve(node, Move.Action.LOAD, Reason.DEMAND));
-                holders = holdersWith(node);
-              });
+          .ifPresent(node -> {
+            moves.add(reserve(node, Move.Action.LOAD, Reason.DEMAND));
+            holders = holdersWith(node);
+          });
     }
   }
 
@@ -407,16 +406,13 @@ final class ReplicaSearch {
         mesh.select(rule.nodes()).bySite().values().stream()
             .flatMap(site -> bestNode(site, open, covered).stream())
             .map(this::addition)
-            .filter(
-                layout ->
-                    improves.test(layout)
-                        && !anyCovers(exceeded(layout.holders()), layout.changed()))
+            .filter(layout ->
+                improves.test(layout) && !anyCovers(exceeded(layout.holders()), layout.changed()))
             .min(BEST_ADDITION);
-    best.ifPresent(
-        layout -> {
-          moves.add(reserve(layout.changed(), reason));
-          adopt(layout.holders(), Reason.ABOVE_MAXIMUM);
-        });
+    best.ifPresent(layout -> {
+      moves.add(reserve(layout.changed(), reason));
+      adopt(layout.holders(), Reason.ABOVE_MAXIMUM);
+    });
     return best.isPresent();
   }
 
@@ -474,12 +470,11 @@ final class ReplicaSearch {
   private Stream<Layout> removals(List<NodeLedger> nodes) {
     return nodes.stream()
         .filter(version::isMovable)
-        .map(
-            node -> {
-              List<NodeLedger> fewer = new ArrayList<>(nodes);
-              fewer.remove(node);
-              return layout(fewer, node, -node.costToKeep());
-            });
+        .map(node -> {
+          List<NodeLedger> fewer = new ArrayList<>(nodes);
+          fewer.remove(node);
+          return layout(fewer, node, -node.costToKeep());
+        });
   }
 
   /** Removes the least useful movable copies until no maximum is exceeded. */
@@ -583,9 +578,8 @@ final class ReplicaSearch {
 
   /** Sorts the unloads into those that are safe now and those that have to wait. */
   void addUnloads(List<Move> moves, List<Move> deferred) {
-    leaving.forEach(
-        (node, reason) ->
-            (allowsUnload(node) ? moves : deferred).add(version.unload(node, reason)));
+    leaving.forEach((node, reason) ->
+        (allowsUnload(node) ? moves : deferred).add(version.unload(node, reason)));
   }
 
   PlacementPlan.Target target() {

@@ -35,19 +35,16 @@ final class ServedVersions {
   ServedVersions(SortedMap<Long, VersionLedger> versions) {
     this.versions = versions;
     SortedMap<Long, List<NodeId>> counted = new TreeMap<>();
-    versions.forEach(
-        (number, version) -> {
-          // A standby that is being loaded reports LOADING, and its version is still in use.
-          List<NodeLedger> active =
-              version.holders(state -> state.isServed() || state.takesMemory());
-          List<NodeLedger> pinned = version.holders(state -> state == Replica.State.READY);
-          pinned.removeIf(version::isMovable);
-          if (!active.isEmpty()) {
-            Stream<NodeLedger> nodes =
-                pinned.isEmpty() ? active.stream().limit(1) : pinned.stream();
-            counted.put(number, nodes.map(node -> node.node.id()).sorted().toList());
-          }
-        });
+    versions.forEach((number, version) -> {
+      // A standby that is being loaded reports LOADING, and its version is still in use.
+      List<NodeLedger> active = version.holders(state -> state.isServed() || state.takesMemory());
+      List<NodeLedger> pinned = version.holders(state -> state == Replica.State.READY);
+      pinned.removeIf(version::isMovable);
+      if (!active.isEmpty()) {
+        Stream<NodeLedger> nodes = pinned.isEmpty() ? active.stream().limit(1) : pinned.stream();
+        counted.put(number, nodes.map(node -> node.node.id()).sorted().toList());
+      }
+    });
     byOperators = new Holders(counted);
   }
 

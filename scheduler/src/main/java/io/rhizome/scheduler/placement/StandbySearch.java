@@ -52,15 +52,14 @@ final class StandbySearch {
   Optional<NodeLedger> surplus(List<NodeLedger> kept, List<NodeLedger> standbys) {
     return standbys.stream()
         .filter(version::isMovable)
-        .filter(
-            standby -> {
-              List<NodeLedger> rest =
-                  kept.stream()
-                      .filter(counting(kept))
-                      .filter(node -> node != standby && version.has(node, Replica.State::isServed))
-                      .toList();
-              return rest.size() >= COPIES && sites(rest) >= Math.min(COPIES, sites(kept));
-            })
+        .filter(standby -> {
+          List<NodeLedger> rest =
+              kept.stream()
+                  .filter(counting(kept))
+                  .filter(node -> node != standby && version.has(node, Replica.State::isServed))
+                  .toList();
+          return rest.size() >= COPIES && sites(rest) >= Math.min(COPIES, sites(kept));
+        })
         .max(Comparator.comparingDouble(NodeLedger::costToKeep));
   }
 

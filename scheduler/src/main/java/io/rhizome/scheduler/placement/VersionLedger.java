@@ -86,19 +86,18 @@ final class VersionLedger {
   /** Counts the demand for another version, and its work on this version's nodes, as own. */
   void addTrafficOf(VersionLedger other) {
     other.demand.forEach(this::addDemand);
-    other.replicas.forEach(
-        (node, theirs) ->
-            replicas.computeIfPresent(
-                node,
-                (same, own) ->
-                    new Replica(
-                        key,
-                        own.state(),
-                        own.pinned(),
-                        own.profile(),
-                        Math.max(own.serviceSeconds(), theirs.serviceSeconds()),
-                        own.busyCores() + theirs.busyCores(),
-                        own.failure())));
+    other.replicas.forEach((node, theirs) ->
+        replicas.computeIfPresent(
+            node,
+            (same, own) ->
+                new Replica(
+                    key,
+                    own.state(),
+                    own.pinned(),
+                    own.profile(),
+                    Math.max(own.serviceSeconds(), theirs.serviceSeconds()),
+                    own.busyCores() + theirs.busyCores(),
+                    own.failure())));
   }
 
   /** The reported profile that needs the most memory. */
@@ -124,12 +123,11 @@ final class VersionLedger {
 
   List<NodeLedger> holders(Predicate<Replica.State> state) {
     List<NodeLedger> holders = new ArrayList<>();
-    replicas.forEach(
-        (node, replica) -> {
-          if (state.test(replica.state())) {
-            holders.add(node);
-          }
-        });
+    replicas.forEach((node, replica) -> {
+      if (state.test(replica.state())) {
+        holders.add(node);
+      }
+    });
     return holders;
   }
 

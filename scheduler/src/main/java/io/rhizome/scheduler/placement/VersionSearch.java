@@ -55,17 +55,15 @@ final class VersionSearch {
             .sorted(Comparator.comparing(node -> sites.containsKey(node.site)))
             .limit(MAX_OUTSIDE_SOURCES)
             .toList();
-    sites.forEach(
-        (site, nodes) -> {
-          ReplicaSearch search =
-              new ReplicaSearch(
-                  new MeshLedger(mesh, nodes),
-                  version.part(nodes, List.of(site), sources),
-                  rule.withQuotas(
-                      quota -> quota.perSite() && nodes.stream().anyMatch(quota::covers)));
-          parts.add(search);
-          nodes.forEach(node -> siteParts.put(node, search));
-        });
+    sites.forEach((site, nodes) -> {
+      ReplicaSearch search =
+          new ReplicaSearch(
+              new MeshLedger(mesh, nodes),
+              version.part(nodes, List.of(site), sources),
+              rule.withQuotas(quota -> quota.perSite() && nodes.stream().anyMatch(quota::covers)));
+      parts.add(search);
+      nodes.forEach(node -> siteParts.put(node, search));
+    });
     if (others.stream().noneMatch(node -> rule.nodes().test(node.labels()))) {
       return null;
     }

@@ -94,14 +94,13 @@ public final class PromptHistory {
   synchronized Map<NodeId, Forecast> forecasts(long nowNanos, Predicate<NodeId> isLoaded) {
 
     Map<NodeId, Forecast> forecasts = new TreeMap<>();
-    heard.forEach(
-        (holder, last) -> {
-          Forecast forecast = last.forecast();
-          if (forecast != null) {
-            boolean fresh = nowNanos - last.atNanos() < FRESH_NANOS;
-            forecasts.put(holder, fresh ? forecast : forecast.outdated(isLoaded.test(holder)));
-          }
-        });
+    heard.forEach((holder, last) -> {
+      Forecast forecast = last.forecast();
+      if (forecast != null) {
+        boolean fresh = nowNanos - last.atNanos() < FRESH_NANOS;
+        forecasts.put(holder, fresh ? forecast : forecast.outdated(isLoaded.test(holder)));
+      }
+    });
     return forecasts;
   }
 }

@@ -139,11 +139,10 @@ public final class PromptLookup {
   /** Returns the holders that got most of the prompt from this node, and then the nearest. */
   private List<NodeView> mostPromising(List<NodeView> peers) {
     return peers.stream()
-        .filter(
-            node ->
-                node.standing() == NodeView.Standing.WELL
-                    && node.reachability() instanceof Reachability.Direct
-                    && (!prompt.isEmpty() || node.loadAgeNanos() > FRESH_NANOS))
+        .filter(node ->
+            node.standing() == NodeView.Standing.WELL
+                && node.reachability() instanceof Reachability.Direct
+                && (!prompt.isEmpty() || node.loadAgeNanos() > FRESH_NANOS))
         .sorted(
             Comparator.comparingLong((NodeView node) -> -sentQuarters(node.id()))
                 .thenComparingLong(NodeView::rttNanos))
@@ -206,16 +205,15 @@ public final class PromptLookup {
   private synchronized Map<NodeId, Prefill> prefills(Map<NodeId, Forecast> forecasts) {
     long commonBytes = history.typicalBytes() == 0 ? prompt.bytes() : history.typicalBytes();
     Map<NodeId, Prefill> prefills = new TreeMap<>();
-    reports.forEach(
-        (holder, report) ->
-            prefills.put(
-                holder,
-                new Prefill(
-                    prompt.bytes(),
-                    hasLostCache(forecasts.get(holder))
-                        ? 0
-                        : Math.min(prompt.bytes(), report.cachedBytes()),
-                    Math.max(commonBytes, report.typicalBytes()))));
+    reports.forEach((holder, report) ->
+        prefills.put(
+            holder,
+            new Prefill(
+                prompt.bytes(),
+                hasLostCache(forecasts.get(holder))
+                    ? 0
+                    : Math.min(prompt.bytes(), report.cachedBytes()),
+                Math.max(commonBytes, report.typicalBytes()))));
     return prefills;
   }
 

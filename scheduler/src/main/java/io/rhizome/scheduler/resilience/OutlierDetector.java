@@ -105,14 +105,13 @@ public final class OutlierDetector {
   /** Returns the ejected peers that are due for a load probe, and schedules their next probe. */
   public synchronized List<NodeId> dueForAsking(long nowNanos) {
     List<NodeId> due = new ArrayList<>();
-    failing.forEach(
-        (id, peer) -> {
-          if (peer.isEjected && nowNanos - peer.askNanos >= 0) {
-            due.add(id);
-            peer.pauseNanos = ASK_NANOS.next(peer.pauseNanos);
-            peer.askNanos = nowNanos + peer.pauseNanos;
-          }
-        });
+    failing.forEach((id, peer) -> {
+      if (peer.isEjected && nowNanos - peer.askNanos >= 0) {
+        due.add(id);
+        peer.pauseNanos = ASK_NANOS.next(peer.pauseNanos);
+        peer.askNanos = nowNanos + peer.pauseNanos;
+      }
+    });
     return due;
   }
 

@@ -319,15 +319,13 @@ public final class Rollout {
             .toList();
     List<String> lost = watched.stream().filter(site -> !hosts.contains(site)).toList();
     return lost.stream()
-        .filter(
-            site ->
-                2 * lost.size() >= watched.size() || !plan.selected().contains(plan.waveOf(site)))
+        .filter(site ->
+            2 * lost.size() >= watched.size() || !plan.selected().contains(plan.waveOf(site)))
         .findFirst()
-        .map(
-            site ->
-                "site "
-                    + site
-                    + " lost its copies during its wave; restore them, or take it out of spec.waves");
+        .map(site ->
+            "site "
+                + site
+                + " lost its copies during its wave; restore them, or take it out of spec.waves");
   }
 
   private void endWave(int passed, String event, String why) {

@@ -175,11 +175,10 @@ public final class FirstFinish implements Router {
     engines.forEach(engine -> comparison.add(engine.forecast(), engine.node().load()));
     boolean servedHere =
         engines.stream()
-            .anyMatch(
-                engine ->
-                    engine.node().id().equals(self)
-                        && engine.node().hasFreeSlot()
-                        && comparison.lagNanos(engine.forecast()) == 0);
+            .anyMatch(engine ->
+                engine.node().id().equals(self)
+                    && engine.node().hasFreeSlot()
+                    && comparison.lagNanos(engine.forecast()) == 0);
     Optional<NodeView> warmest = FirstToken.warmest(all, prefills);
     double crowdingNanos = CROWDING_WEIGHT * usualFirstTokenNanos(request, engines);
     int mostRunning = engines.stream().mapToInt(Engine::running).max().orElse(0);
@@ -267,10 +266,9 @@ public final class FirstFinish implements Router {
     // An order that all nodes share would send each burst for a loaded model to one engine.
     long key = loaded ? random.nextLong() : Rendezvous.key(all.request().model());
     return choices.stream()
-        .filter(
-            choice ->
-                choice.rank() == least.rank()
-                    && choice.nanos() <= least.nanos() + (loaded ? 0 : EQUAL_LOAD_NANOS))
+        .filter(choice ->
+            choice.rank() == least.rank()
+                && choice.nanos() <= least.nanos() + (loaded ? 0 : EQUAL_LOAD_NANOS))
         .min(
             Comparator.comparing((Choice choice) -> !choice.engine().node().id().equals(self))
                 .thenComparingLong(choice -> Rendezvous.rank(choice.engine().node().id(), key)))

@@ -111,10 +111,9 @@ public final class ShareHolders {
     Cost known = view.cost(holder, request.model());
     return view.node(holder)
         .filter(node -> isWorthSharing(known, request))
-        .map(
-            node ->
-                new ShareHolders(
-                    request.withVersion(version), node, known == null ? ASSUMED : known, weights))
+        .map(node ->
+            new ShareHolders(
+                request.withVersion(version), node, known == null ? ASSUMED : known, weights))
         .filter(found -> found.offers(view).size() > 1 || found.mayGrow(view));
   }
 
@@ -145,11 +144,10 @@ public final class ShareHolders {
     return (ofEngines || isLong())
         && view.holders(whole.model()).all(whole.version()).stream()
             .flatMap(id -> view.node(id).stream())
-            .anyMatch(
-                node ->
-                    !node.id().equals(first.id())
-                        && rules.checkRun(node.place()) == null
-                        && mayHelp(view, node));
+            .anyMatch(node ->
+                !node.id().equals(first.id())
+                    && rules.checkRun(node.place()) == null
+                    && mayHelp(view, node));
   }
 
   /** The version that all parts run. */
@@ -163,11 +161,8 @@ public final class ShareHolders {
     Request rest = whole.withPath(whole.path().withTried(lost));
     return (ofEngines && isLong() ? Candidates.withIdle(rest, view) : Candidates.of(rest, view))
         .all().stream()
-            .filter(
-                node ->
-                    !node.isDoubted()
-                        && !rejectedNanos.containsKey(node.id())
-                        && mayHelp(view, node))
+            .filter(node ->
+                !node.isDoubted() && !rejectedNanos.containsKey(node.id()) && mayHelp(view, node))
             .map(node -> offerOf(view, node))
             .sorted(Comparator.comparingLong(SharePlan.Offer::delayNanos))
             .limit(MAX_HOLDERS)

@@ -78,10 +78,9 @@ public final class Turns {
     boolean taken =
         !wanted.firstTrial().isEmpty()
             && promises(wanted.givenNanos()).entrySet().stream()
-                .anyMatch(
-                    given ->
-                        !given.getKey().equals(asker)
-                            && given.getValue().firstTrial().equals(wanted.firstTrial()));
+                .anyMatch(given ->
+                    !given.getKey().equals(asker)
+                        && given.getValue().firstTrial().equals(wanted.firstTrial()));
     if (state != State.FREE || taken) {
       return false;
     }

@@ -85,11 +85,8 @@ public final class Waves {
         .filter(host -> host.present() && host.stage().isPending())
         .findFirst()
         .map(host -> host.name() + " has not switched yet")
-        .or(
-            () ->
-                proven
-                    ? Optional.empty()
-                    : Optional.of("the nodes of this wave are away or blocked"));
+        .or(() ->
+            proven ? Optional.empty() : Optional.of("the nodes of this wave are away or blocked"));
   }
 
   /** True if {@code skipAfter} has passed since the first question about this wave. */

@@ -114,17 +114,16 @@ class OverloadTest {
 
   private void follow(Admission<Work> admission, Admission.Change<Work> change) {
     for (Ticket<Work> ticket : change.run()) {
-      executor.run(
-          ranNanos -> {
-            Work work = ticket.work();
-            long took = time.now() - work.sentNanos();
-            if (took <= DEADLINE) {
-              of(answered, work.priority()).add(took);
-            } else {
-              late++;
-            }
-            follow(admission, admission.onEnd(time.now(), ticket, ranNanos));
-          });
+      executor.run(ranNanos -> {
+        Work work = ticket.work();
+        long took = time.now() - work.sentNanos();
+        if (took <= DEADLINE) {
+          of(answered, work.priority()).add(took);
+        } else {
+          late++;
+        }
+        follow(admission, admission.onEnd(time.now(), ticket, ranNanos));
+      });
     }
     for (Admission.Refused<Work> no : change.refused()) {
       Work work = no.ticket().work();

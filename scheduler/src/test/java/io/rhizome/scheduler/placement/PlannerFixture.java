@@ -117,10 +117,8 @@ public final class PlannerFixture implements PlacementView {
 
   public PlacementPlan plan(PlacementRule rule) {
     List<PlacementNode> nodes = new ArrayList<>();
-    machines.forEach(
-        (id, node) ->
-            nodes.add(
-                new PlacementNode(id, node.labels, node.place, node.reporting, node.measure())));
+    machines.forEach((id, node) ->
+        nodes.add(new PlacementNode(id, node.labels, node.place, node.reporting, node.measure())));
     return PlacementPlanner.plan(nodes, this, model -> Optional.of(rule));
   }
 
@@ -148,18 +146,17 @@ public final class PlannerFixture implements PlacementView {
   @Override
   public MembershipView membership() {
     SortedMap<NodeId, Member> members = new TreeMap<>();
-    machines.forEach(
-        (id, node) -> {
-          Endpoint address = new Endpoint(node.name, 1);
-          members.put(
+    machines.forEach((id, node) -> {
+      Endpoint address = new Endpoint(node.name, 1);
+      members.put(
+          id,
+          new Member(
               id,
-              new Member(
-                  id,
-                  node.status,
-                  (long) node.history.bootEpoch() << Integer.SIZE,
-                  new NodeState(address, address, node.labels, List.of()),
-                  0));
-        });
+              node.status,
+              (long) node.history.bootEpoch() << Integer.SIZE,
+              new NodeState(address, address, node.labels, List.of()),
+              0));
+    });
     return new MembershipView(id("a1"), 1, members);
   }
 

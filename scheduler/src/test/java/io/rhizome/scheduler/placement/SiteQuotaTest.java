@@ -36,9 +36,8 @@ class SiteQuotaTest {
 
   private String holdingSites() {
     return mesh.nodes().stream()
-        .filter(
-            node ->
-                node.replicas.containsKey(MODEL) && node.replicas.get(MODEL).state() == State.READY)
+        .filter(node ->
+            node.replicas.containsKey(MODEL) && node.replicas.get(MODEL).state() == State.READY)
         .map(node -> node.place.site())
         .sorted()
         .collect(Collectors.joining());

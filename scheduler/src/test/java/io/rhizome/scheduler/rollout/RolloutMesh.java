@@ -212,18 +212,15 @@ final class RolloutMesh {
       save();
       machines.stream()
           .filter(peer -> effects.peers().contains(peer.id))
-          .forEach(
-              peer -> {
-                calls.add(site + peer.site);
-                send(peer, () -> peer.send(this, () -> {}));
-              });
+          .forEach(peer -> {
+            calls.add(site + peer.site);
+            send(peer, () -> peer.send(this, () -> {}));
+          });
       Operation operation = effects.operation();
       if (operation != null) {
         Rollout caller = rollout;
-        later(
-            () ->
-                caller.onOperationEnded(
-                    nowNanos(), alive && caller == rollout && execute(operation)));
+        later(() ->
+            caller.onOperationEnded(nowNanos(), alive && caller == rollout && execute(operation)));
       }
     }
 
@@ -261,14 +258,13 @@ final class RolloutMesh {
 
     private void send(Machine peer, Runnable onDelivered) {
       Rollout.Summary summary = rollout.summary();
-      later(
-          () -> {
-            if (reaches(peer) && !peer.lastRelease && random.nextInt(10) > 0) {
-              peer.rollout.onSummary(summary);
-              peer.save();
-              onDelivered.run();
-            }
-          });
+      later(() -> {
+        if (reaches(peer) && !peer.lastRelease && random.nextInt(10) > 0) {
+          peer.rollout.onSummary(summary);
+          peer.save();
+          onDelivered.run();
+        }
+      });
     }
 
     private void save() {

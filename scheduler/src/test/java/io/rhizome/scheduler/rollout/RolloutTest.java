@@ -127,11 +127,10 @@ final class RolloutTest {
   @RepeatedTest(SEEDS)
   void aSiteThatWasCutOffDecidesNothingAndCatchesUp() {
     mesh.at("b")
-        .forEach(
-            node -> {
-              node.partition = 1;
-              node.stored.add(2L);
-            });
+        .forEach(node -> {
+          node.partition = 1;
+          node.stored.add(2L);
+        });
     mesh.settle("ac", COMPLETED, 2);
     assertThat(mesh.at("b")).allMatch(node -> node.disk.equals(RolloutProgress.START));
     mesh.at("b").forEach(node -> node.partition = 0);
@@ -141,12 +140,11 @@ final class RolloutTest {
   @RepeatedTest(SEEDS)
   void aFailureBehindAPartitionOverridesCompletion() {
     mesh.at("a")
-        .forEach(
-            node -> {
-              node.partition = 1;
-              node.canaryErrorRate = 1;
-              node.stored.add(2L);
-            });
+        .forEach(node -> {
+          node.partition = 1;
+          node.canaryErrorRate = 1;
+          node.stored.add(2L);
+        });
     mesh.settle("bc", COMPLETED, 2);
     mesh.at("a").forEach(node -> node.partition = 0);
     mesh.settle("abc", REVERTED, 1);
@@ -194,11 +192,10 @@ final class RolloutTest {
 
   @RepeatedTest(20)
   void revertsInTheFirstWaveIfAFifthOfTheLabelsDiffer() {
-    mesh.machines.forEach(
-        node -> {
-          node.comparedShare = 0.2;
-          node.disagreement = 0.2;
-        });
+    mesh.machines.forEach(node -> {
+      node.comparedShare = 0.2;
+      node.disagreement = 0.2;
+    });
     mesh.settle("abc", REVERTED, 1);
     assertThat(first.disk.reason()).startsWith("wave 1 failed: the answers differ in");
     assertThat(mesh.at("bc")).allMatch(node -> node.canaryRequests == 0);
@@ -265,11 +262,10 @@ final class RolloutTest {
   @RepeatedTest(1)
   void poolsABoundedNumberOfSmallSamples() {
     mesh = new RolloutMesh(1, Rollout.MAX_SAMPLES + 2);
-    mesh.machines.forEach(
-        node -> {
-          node.requestsPerRound = 1;
-          node.canaryErrorRate = 0.2;
-        });
+    mesh.machines.forEach(node -> {
+      node.requestsPerRound = 1;
+      node.canaryErrorRate = 0.2;
+    });
     mesh.settle("abc", REVERTED, 1);
   }
 
@@ -288,11 +284,10 @@ final class RolloutTest {
       mesh.run(mesh.random.nextInt(10));
       assertThat(mesh.machines).allMatch(node -> good || node.disk.passed() == 0);
     }
-    mesh.machines.forEach(
-        node -> {
-          node.partition = 0;
-          node.restart();
-        });
+    mesh.machines.forEach(node -> {
+      node.partition = 0;
+      node.restart();
+    });
     mesh.settle("abc", good ? COMPLETED : REVERTED, good ? 2 : 1);
   }
 

@@ -232,15 +232,14 @@ final class AgentRouter implements Router {
 
   @Override
   public void onFirstToken(long nowNanos, Request request, NodeId holder) {
-    pending.replaceAll(
-        attempt ->
-            attempt.isOf(request, holder)
-                ? new Attempt(
-                    request,
-                    attempt.sentNanos(),
-                    attempt.choice(),
-                    (nowNanos - attempt.sentNanos()) / NANOS_PER_MILLI)
-                : attempt);
+    pending.replaceAll(attempt ->
+        attempt.isOf(request, holder)
+            ? new Attempt(
+                request,
+                attempt.sentNanos(),
+                attempt.choice(),
+                (nowNanos - attempt.sentNanos()) / NANOS_PER_MILLI)
+            : attempt);
   }
 
   @Override

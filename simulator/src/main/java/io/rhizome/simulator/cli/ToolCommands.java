@@ -20,25 +20,23 @@ public final class ToolCommands {
     CommandLine commands = new CommandLine(tool);
     commands.setOut(out);
     commands.setErr(err);
-    commands.setParameterExceptionHandler(
-        (e, given) -> {
-          err.println("rhizome: " + e.getMessage());
-          err.println("try: " + e.getCommandLine().getCommandSpec().qualifiedName(" ") + " --help");
-          return CommandLine.ExitCode.USAGE;
-        });
-    commands.setExecutionExceptionHandler(
-        (e, command, parsed) -> {
-          if (!(e instanceof InputException
-              || e instanceof ConfigException
-              || e instanceof IOException)) {
-            throw e;
-          }
-          String message = "rhizome: " + e.getMessage() + omittedCause(e);
-          // The launcher's writer escapes the breaks within a line, and a failed run has a
-          // traceback.
-          (e instanceof IOException ? message.lines() : Stream.of(message)).forEach(err::println);
-          return 1;
-        });
+    commands.setParameterExceptionHandler((e, given) -> {
+      err.println("rhizome: " + e.getMessage());
+      err.println("try: " + e.getCommandLine().getCommandSpec().qualifiedName(" ") + " --help");
+      return CommandLine.ExitCode.USAGE;
+    });
+    commands.setExecutionExceptionHandler((e, command, parsed) -> {
+      if (!(e instanceof InputException
+          || e instanceof ConfigException
+          || e instanceof IOException)) {
+        throw e;
+      }
+      String message = "rhizome: " + e.getMessage() + omittedCause(e);
+      // The launcher's writer escapes the breaks within a line, and a failed run has a
+      // traceback.
+      (e instanceof IOException ? message.lines() : Stream.of(message)).forEach(err::println);
+      return 1;
+    });
     int status = commands.execute(args);
     out.flush();
     err.flush();

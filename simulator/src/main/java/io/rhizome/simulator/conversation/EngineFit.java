@@ -46,10 +46,9 @@ public final class EngineFit {
             1,
             all.stream()
                 .filter(answer -> answer.outputTokens() > 1)
-                .mapToDouble(
-                    answer ->
-                        (double) (answer.latencyNanos() - answer.firstTokenNanos())
-                            / (answer.outputTokens() - 1))
+                .mapToDouble(answer ->
+                    (double) (answer.latencyNanos() - answer.firstTokenNanos())
+                        / (answer.outputTokens() - 1))
                 .average()
                 .orElseThrow());
     promptNanos =

@@ -64,10 +64,8 @@ public final class Recording {
     for (List<TimedAnswer> period : periods) {
       List<TimedAnswer> answers = new ArrayList<>();
       long shiftNanos = time.nowNanos() - period.get(0).sentNanos();
-      period.forEach(
-          real ->
-              events.at(
-                  real.sentNanos() + shiftNanos, () -> send(real, engine, time, answers::add)));
+      period.forEach(real ->
+          events.at(real.sentNanos() + shiftNanos, () -> send(real, engine, time, answers::add)));
       while (events.runNext(Long.MAX_VALUE)) {
         // The engine schedules steps until it is idle.
       }
@@ -106,20 +104,19 @@ public final class Recording {
                 Collectors.groupingBy(
                     i -> streams(periods.get(i)), TreeMap::new, Collectors.toList()));
     List<Comparison> comparisons = new ArrayList<>();
-    byStreams.forEach(
-        (streams, numbers) -> {
-          List<TimedAnswer> real = numbers.stream().flatMap(i -> periods.get(i).stream()).toList();
-          List<TimedAnswer> simulated =
-              numbers.stream().flatMap(i -> replayed.get(i).stream()).toList();
-          comparisons.add(
-              new Comparison(
-                  streams,
-                  real.size(),
-                  medianMillis(real, TimedAnswer::firstTokenNanos),
-                  medianMillis(simulated, TimedAnswer::firstTokenNanos),
-                  medianMillis(real, TimedAnswer::latencyNanos),
-                  medianMillis(simulated, TimedAnswer::latencyNanos)));
-        });
+    byStreams.forEach((streams, numbers) -> {
+      List<TimedAnswer> real = numbers.stream().flatMap(i -> periods.get(i).stream()).toList();
+      List<TimedAnswer> simulated =
+          numbers.stream().flatMap(i -> replayed.get(i).stream()).toList();
+      comparisons.add(
+          new Comparison(
+              streams,
+              real.size(),
+              medianMillis(real, TimedAnswer::firstTokenNanos),
+              medianMillis(simulated, TimedAnswer::firstTokenNanos),
+              medianMillis(real, TimedAnswer::latencyNanos),
+              medianMillis(simulated, TimedAnswer::latencyNanos)));
+    });
     return comparisons;
   }
 

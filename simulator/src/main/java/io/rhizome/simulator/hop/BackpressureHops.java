@@ -95,12 +95,11 @@ final class BackpressureHops implements LinkScheduler {
     Map<String, Double> advert = new LinkedHashMap<>();
     advert.put(LINKS + site.name(), 0.0);
     for (Map<String, Double> other : heard.values()) {
-      other.forEach(
-          (key, links) -> {
-            if (key.startsWith(LINKS) && links + 1 < UNREACHABLE) {
-              advert.merge(key, links + 1, Math::min);
-            }
-          });
+      other.forEach((key, links) -> {
+        if (key.startsWith(LINKS) && links + 1 < UNREACHABLE) {
+          advert.merge(key, links + 1, Math::min);
+        }
+      });
     }
     site.queued().forEach((destination, count) -> advert.put(QUEUE + destination, (double) count));
     return advert;

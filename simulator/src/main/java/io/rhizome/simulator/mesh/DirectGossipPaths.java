@@ -20,9 +20,8 @@ final class DirectGossipPaths {
   void carryGossip() {
     SimNetwork network = run.simulation.network();
     network.topology((from, to) -> run.wiring.delayNanos(siteOfHost[from], siteOfHost[to]));
-    network.countWith(
-        (from, to, bytes) ->
-            passed = run.links.countDatagram(siteOfHost[from], siteOfHost[to], bytes));
+    network.countWith((from, to, bytes) ->
+        passed = run.links.countDatagram(siteOfHost[from], siteOfHost[to], bytes));
     network.loseWith((from, to) -> passed ? run.wiring.loss(siteOfHost[from], siteOfHost[to]) : 1);
   }
 }

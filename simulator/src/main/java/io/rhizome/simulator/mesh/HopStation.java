@@ -121,14 +121,12 @@ final class HopStation {
       all.stops().forEach(stop -> drop(stop, site.number(), DropReason.CRASH));
     }
     new TreeMap<>(lanes)
-        .forEach(
-            (next, lane) -> {
-              boolean cut = run.wiring.loss(site.number(), next) >= 1;
-              if (cut || !run.isUp(location(next))) {
-                lane.stops()
-                    .forEach(stop -> drop(stop, next, cut ? DropReason.CUT : DropReason.CRASH));
-              }
-            });
+        .forEach((next, lane) -> {
+          boolean cut = run.wiring.loss(site.number(), next) >= 1;
+          if (cut || !run.isUp(location(next))) {
+            lane.stops().forEach(stop -> drop(stop, next, cut ? DropReason.CUT : DropReason.CRASH));
+          }
+        });
   }
 
   private void drop(Stop stop, int next, DropReason reason) {
@@ -237,11 +235,10 @@ final class HopStation {
         : offered.stream()
             .filter(stop -> stop.journey().id() == chosen.id())
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new InputException(
-                        "the next-hop router of %s chose the packet %d for %s, which may not take it; return one of the packets that it was given"
-                            .formatted(site.name(), chosen.id(), next.name())));
+            .orElseThrow(() ->
+                new InputException(
+                    "the next-hop router of %s chose the packet %d for %s, which may not take it; return one of the packets that it was given"
+                        .formatted(site.name(), chosen.id(), next.name())));
   }
 
   /** Returns the messages that a link may take, as far as a scheduler gets to see them. */

@@ -145,13 +145,12 @@ public final class MeshRun {
     }
     fabric =
         new Fabric(simulation.time(), simulation.queue(), hops == null ? links : hops, this::node);
-    simulation.onEvent(
-        (observer, event) -> {
-          if (event instanceof SwimEvent.Died died) {
-            MeshNode node = node(observer.id());
-            simulation.after(Duration.ZERO, () -> node.onDeath(died.id()));
-          }
-        });
+    simulation.onEvent((observer, event) -> {
+      if (event instanceof SwimEvent.Died died) {
+        MeshNode node = node(observer.id());
+        simulation.after(Duration.ZERO, () -> node.onDeath(died.id()));
+      }
+    });
   }
 
   /**
@@ -376,12 +375,11 @@ public final class MeshRun {
         };
     MeshClient client = new MeshClient(this, number - unmeasured, item, entry, keep);
     // An attempt may go on after its deadline, or after a faster one has answered.
-    client.cargo.watchBytes(
-        total -> {
-          if (results[number] != null) {
-            results[number] = results[number].withTotalBytes(total);
-          }
-        });
+    client.cargo.watchBytes(total -> {
+      if (results[number] != null) {
+        results[number] = results[number].withTotalBytes(total);
+      }
+    });
     client.send();
     scheduleArrival(number + 1);
   }
@@ -494,14 +492,13 @@ public final class MeshRun {
   private List<List<String>> meteredByPolicy() {
     List<Location> sites = world.layout().sites();
     return sites.stream()
-        .map(
-            site ->
-                facts(site).links().isEmpty() && !facts(site).uplink().isMetered()
-                    ? List.<String>of()
-                    : sites.stream()
-                        .filter(to -> link(site, to).isMetered())
-                        .map(Location::name)
-                        .toList())
+        .map(site ->
+            facts(site).links().isEmpty() && !facts(site).uplink().isMetered()
+                ? List.<String>of()
+                : sites.stream()
+                    .filter(to -> link(site, to).isMetered())
+                    .map(Location::name)
+                    .toList())
         .toList();
   }
 

@@ -191,19 +191,18 @@ public final class SimModels {
 
   private List<CacheEviction.Idle<String>> evictable() {
     List<CacheEviction.Idle<String>> idle = new ArrayList<>();
-    copies.forEach(
-        (model, copy) -> {
-          if (copy.state == Residency.State.READY
-              && policy.rule(model).map(PlacementRule::minimum).orElse(0) == 0) {
-            idle.add(
-                new CacheEviction.Idle<>(
-                    model,
-                    profile(model).memoryBytes(),
-                    costs.apply(model).loadNanos(),
-                    expectedRequests(copy),
-                    copy.usedNanos));
-          }
-        });
+    copies.forEach((model, copy) -> {
+      if (copy.state == Residency.State.READY
+          && policy.rule(model).map(PlacementRule::minimum).orElse(0) == 0) {
+        idle.add(
+            new CacheEviction.Idle<>(
+                model,
+                profile(model).memoryBytes(),
+                costs.apply(model).loadNanos(),
+                expectedRequests(copy),
+                copy.usedNanos));
+      }
+    });
     return idle;
   }
 

@@ -33,11 +33,10 @@ public final class ColdLoads {
     if (!loading) {
       node.load(
           model,
-          node.ifRunning(
-              () -> {
-                waiting.remove(model);
-                List.copyOf(actions).forEach(Runnable::run);
-              }));
+          node.ifRunning(() -> {
+            waiting.remove(model);
+            List.copyOf(actions).forEach(Runnable::run);
+          }));
     }
     return () -> actions.remove(ended);
   }

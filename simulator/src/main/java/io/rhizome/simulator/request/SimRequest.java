@@ -429,11 +429,10 @@ public final class SimRequest implements DispatchDriver.Port {
     public void onError(DispatchError error, Report report) {
       settle.run();
       cargo.followAnswer(
-          reply(
-              () -> {
-                call.end();
-                driver.onFailure(this, HopErrors.failure(error), report);
-              }));
+          reply(() -> {
+            call.end();
+            driver.onFailure(this, HopErrors.failure(error), report);
+          }));
     }
 
     @Override

@@ -38,10 +38,9 @@ public final class Hooks {
     List<Method> own =
         Stream.of(router.getMethods())
             .filter(method -> !method.getDeclaringClass().isInterface() && !method.isBridge())
-            .filter(
-                method ->
-                    method.getDeclaringClass() != Object.class
-                        && !Modifier.isStatic(method.getModifiers()))
+            .filter(method ->
+                method.getDeclaringClass() != Object.class
+                    && !Modifier.isStatic(method.getModifiers()))
             .sorted(Comparator.comparing(Method::toString))
             .toList();
     Set<String> implemented = new TreeSet<>();
@@ -61,10 +60,9 @@ public final class Hooks {
                     name,
                     router.getName(),
                     meant
-                        .map(
-                            hook ->
-                                "override %s of %s, with @Override"
-                                    .formatted(hook, api.getSimpleName()))
+                        .map(hook ->
+                            "override %s of %s, with @Override"
+                                .formatted(hook, api.getSimpleName()))
                         .orElse("override one of " + String.join(", ", hooks))));
       }
     }
@@ -85,10 +83,8 @@ public final class Hooks {
         && (isDeclared(type.getSuperclass(), method)
             || Stream.of(type.getInterfaces())
                 .flatMap(each -> Stream.of(each.getMethods()))
-                .anyMatch(
-                    other ->
-                        other.getName().equals(method.getName())
-                            && Arrays.equals(
-                                other.getParameterTypes(), method.getParameterTypes())));
+                .anyMatch(other ->
+                    other.getName().equals(method.getName())
+                        && Arrays.equals(other.getParameterTypes(), method.getParameterTypes())));
   }
 }

@@ -86,12 +86,11 @@ final class ScenarioTypes {
 
   private static Duration duration(String text) {
     return Durations.parseAny(text)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "'"
-                        + text
-                        + "' is not a duration; write a number and us, ms, s, m or h, as in 30s"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "'"
+                    + text
+                    + "' is not a duration; write a number and us, ms, s, m or h, as in 30s"));
   }
 
   /** Reads a boolean. Accepts true and false, and YAML 1.1's yes, no, on and off. */

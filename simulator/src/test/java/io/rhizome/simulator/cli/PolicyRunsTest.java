@@ -92,15 +92,14 @@ class PolicyRunsTest {
     assertThat(status).isZero();
     assertThat(out.toString().lines().toList())
         .hasSize(5)
-        .satisfies(
-            lines -> {
-              assertThat(lines.get(4)).matches("release .*tiny.yaml=[0-9a-f]{64}");
-              assertThat(lines.get(0))
-                  .startsWith("tiny: 2 seeds, the same ")
-                  .contains(" requests for each variant (the sum of all seeds);");
-              assertThat(lines.get(1)).startsWith("  variant  ").contains("p99 beyond hot_cold");
-              assertThat(lines.get(3)).startsWith("  c3:alpha=0.5  ").contains(" +- ");
-            });
+        .satisfies(lines -> {
+          assertThat(lines.get(4)).matches("release .*tiny.yaml=[0-9a-f]{64}");
+          assertThat(lines.get(0))
+              .startsWith("tiny: 2 seeds, the same ")
+              .contains(" requests for each variant (the sum of all seeds);");
+          assertThat(lines.get(1)).startsWith("  variant  ").contains("p99 beyond hot_cold");
+          assertThat(lines.get(3)).startsWith("  c3:alpha=0.5  ").contains(" +- ");
+        });
   }
 
   @Test

@@ -96,15 +96,15 @@ class RoutingScenarioTest {
   void regionsHaveTheirOwnServersLoadAndRoundTrips() throws Exception {
     Trial trial =
         read("""
-            kind: routing
-            regions:
-              - {name: eu, servers: 1, load: 150%}
-              - {name: us, servers: 2, load: 0.4}
-            apart: 120ms
-            workers: 4
-            service: 100ms
-            requests: 1000
-            """)
+        kind: routing
+        regions:
+          - {name: eu, servers: 1, load: 150%}
+          - {name: us, servers: 2, load: 0.4}
+        apart: 120ms
+        workers: 4
+        service: 100ms
+        requests: 1000
+        """)
             .trial();
 
     Setup setup = trial.setup();
@@ -119,16 +119,16 @@ class RoutingScenarioTest {
   void clientsTakeAllRequestsOfTheirRegionAndRunNone() {
     Trial trial =
         read("""
-            kind: routing
-            regions:
-              - {name: eu, servers: 1, load: 150%}
-              - {name: us, servers: 1, load: 0.4}
-            clients: 2
-            apart: 120ms
-            workers: 4
-            service: 100ms
-            requests: 1000
-            """)
+        kind: routing
+        regions:
+          - {name: eu, servers: 1, load: 150%}
+          - {name: us, servers: 1, load: 0.4}
+        clients: 2
+        apart: 120ms
+        workers: 4
+        service: 100ms
+        requests: 1000
+        """)
             .trial();
 
     Setup setup = trial.setup();

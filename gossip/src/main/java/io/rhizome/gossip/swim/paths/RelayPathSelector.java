@@ -76,18 +76,16 @@ public final class RelayPathSelector {
     /** Each failure of a path counts, so that another gets its turn if all have failed. */
     List<Penalty> penalties(long nowNanos) {
       List<Penalty> penalties = new ArrayList<>();
-      failures.forEach(
-          (relayPath, failure) -> {
-            if (nowNanos - failure.atNanos() < failure.lengthNanos()) {
-              penalties.add(new Penalty(relayPath, failure.count() * LinkGraph.FAILED_NANOS));
-            }
-          });
-      timings.forEach(
-          (relayPath, timing) -> {
-            if (timing.excessNanos(nowNanos) > 0) {
-              penalties.add(Penalty.spread(relayPath, timing.excessNanos(nowNanos)));
-            }
-          });
+      failures.forEach((relayPath, failure) -> {
+        if (nowNanos - failure.atNanos() < failure.lengthNanos()) {
+          penalties.add(new Penalty(relayPath, failure.count() * LinkGraph.FAILED_NANOS));
+        }
+      });
+      timings.forEach((relayPath, timing) -> {
+        if (timing.excessNanos(nowNanos) > 0) {
+          penalties.add(Penalty.spread(relayPath, timing.excessNanos(nowNanos)));
+        }
+      });
       return penalties;
     }
   }

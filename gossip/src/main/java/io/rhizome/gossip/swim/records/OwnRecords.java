@@ -227,14 +227,13 @@ public final class OwnRecords {
       tombstones.add(key);
       records.add(sign(key, Bytes.EMPTY));
     }
-    wanted.forEach(
-        (key, model) -> {
-          Residency before = held.put(key, model);
-          if (!model.equals(before)) {
-            tombstones.remove(key);
-            signModel(key, model, before, records);
-          }
-        });
+    wanted.forEach((key, model) -> {
+      Residency before = held.put(key, model);
+      if (!model.equals(before)) {
+        tombstones.remove(key);
+        signModel(key, model, before, records);
+      }
+    });
   }
 
   /** Signs a model's changes. An eviction is a separate record beside the READY record. */

@@ -79,12 +79,11 @@ public final class RecordFormat {
               .formatted(size, labels.size(), SignedRecord.MAX_VALUE_BYTES));
     }
     ByteBuffer out = ByteBuffer.allocate(size).putLong(floor).put((byte) labels.size());
-    labels.forEach(
-        (name, text) -> {
-          byte[] key = utf8(name);
-          byte[] label = utf8(text);
-          out.put((byte) key.length).put(key).putShort((short) label.length).put(label);
-        });
+    labels.forEach((name, text) -> {
+      byte[] key = utf8(name);
+      byte[] label = utf8(text);
+      out.put((byte) key.length).put(key).putShort((short) label.length).put(label);
+    });
     return Bytes.of(out.array());
   }
 

@@ -60,23 +60,21 @@ final class RelayPathSelectorTest {
   private MembershipView view() {
     List<Member> members = new ArrayList<>();
     Endpoint address = new Endpoint("host", 7700);
-    listed.forEach(
-        (node, links) -> {
-          String label =
-              new LinkList(LinkList.Need.NEAR, false, List.copyOf(links.values())).encode(700);
-          NodeState state =
-              new NodeState(
-                  address, address, new TreeMap<>(Map.of(LinkList.LABEL, label)), List.of());
-          members.add(
-              new Member(
-                  id(node),
-                  Member.Status.ALIVE,
-                  1,
-                  state,
-                  smoothedNanos,
-                  links.containsKey(0) ? Reachability.DIRECT : Reachability.NONE,
-                  null));
-        });
+    listed.forEach((node, links) -> {
+      String label =
+          new LinkList(LinkList.Need.NEAR, false, List.copyOf(links.values())).encode(700);
+      NodeState state =
+          new NodeState(address, address, new TreeMap<>(Map.of(LinkList.LABEL, label)), List.of());
+      members.add(
+          new Member(
+              id(node),
+              Member.Status.ALIVE,
+              1,
+              state,
+              smoothedNanos,
+              links.containsKey(0) ? Reachability.DIRECT : Reachability.NONE,
+              null));
+    });
     return MembershipView.ofSorted(id(0), ++version, members);
   }
 

@@ -47,15 +47,13 @@ class GossipConfigTest {
 
   @Test
   void aFieldOutOfRangeIsNamed() {
-    assertThatThrownBy(
-            () ->
-                new GossipConfig(
-                    500, 500, 3, 4, 200, 3, 1, 4, 1, 1, 1, 1, 1, 1, GossipConfig.Lifeguard.ON))
+    assertThatThrownBy(() ->
+            new GossipConfig(
+                500, 500, 3, 4, 200, 3, 1, 4, 1, 1, 1, 1, 1, 1, GossipConfig.Lifeguard.ON))
         .hasMessage("probeTimeoutMillis (500) must be below probeIntervalMillis (500)");
-    assertThatThrownBy(
-            () ->
-                new GossipConfig(
-                    500, 100, 3, 4, 200, 0, 1, 4, 1, 1, 1, 1, 1, 1, GossipConfig.Lifeguard.ON))
+    assertThatThrownBy(() ->
+            new GossipConfig(
+                500, 100, 3, 4, 200, 0, 1, 4, 1, 1, 1, 1, 1, 1, GossipConfig.Lifeguard.ON))
         .hasMessage("gossipFanout must be at least 1: 0");
   }
 }

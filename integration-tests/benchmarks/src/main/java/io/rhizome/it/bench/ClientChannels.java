@@ -35,9 +35,8 @@ public final class ClientChannels {
     Awaitility.await("connections to nodes")
         .atMost(LIMIT)
         .pollInterval(POLL_INTERVAL)
-        .until(
-            () ->
-                channels.stream()
-                    .allMatch(channel -> channel.getState(true) == ConnectivityState.READY));
+        .until(() ->
+            channels.stream()
+                .allMatch(channel -> channel.getState(true) == ConnectivityState.READY));
   }
 }

@@ -109,16 +109,14 @@ final class FigureTables {
     Map<Origin, List<String>> byOrigin = new LinkedHashMap<>();
     result
         .keptRows()
-        .forEach(
-            (row, origin) ->
-                byOrigin.computeIfAbsent(origin, first -> new ArrayList<>()).add("`" + row + "`"));
+        .forEach((row, origin) ->
+            byOrigin.computeIfAbsent(origin, first -> new ArrayList<>()).add("`" + row + "`"));
     byOrigin.remove(result.origin());
     List<String> kept = new ArrayList<>();
-    byOrigin.forEach(
-        (origin, rows) -> {
-          String cpu = origin.cpu().equals(result.origin().cpu()) ? "" : " on " + origin.cpu();
-          kept.add(String.join(", ", rows) + " at " + origin.shortCommit() + cpu);
-        });
+    byOrigin.forEach((origin, rows) -> {
+      String cpu = origin.cpu().equals(result.origin().cpu()) ? "" : " on " + origin.cpu();
+      kept.add(String.join(", ", rows) + " at " + origin.shortCommit() + cpu);
+    });
     return "%s, commit %s%s:\n"
         .formatted(
             result.machine(),

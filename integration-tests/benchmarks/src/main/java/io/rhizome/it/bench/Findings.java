@@ -40,13 +40,12 @@ public final class Findings {
   /** The readings of each row, with its name. */
   List<Map<String, Object>> rows() {
     List<Map<String, Object>> rows = new ArrayList<>();
-    readings.forEach(
-        (name, found) -> {
-          Map<String, Object> row = new LinkedHashMap<>();
-          row.put("row", name);
-          row.putAll(found);
-          rows.add(row);
-        });
+    readings.forEach((name, found) -> {
+      Map<String, Object> row = new LinkedHashMap<>();
+      row.put("row", name);
+      row.putAll(found);
+      rows.add(row);
+    });
     return rows;
   }
 

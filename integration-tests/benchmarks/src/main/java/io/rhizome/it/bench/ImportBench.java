@@ -72,13 +72,13 @@ final class ImportBench implements Benchmark {
   @Override
   public List<String> method() {
     return """
-        One node runs on loopback, and the command line starts with an empty cache. Each model gets
-        one `model pull` or `model push`, with --trust-code if its file is a pickle or a .pt2.
-        one_command: the models for which that command succeeds.
-        wrong: the answers over REST that differ from the library's by more than 0.001, or 0.01 for an
-        image's score. The inputs are other ones than those of the conversion's own check.
-        The library of an ONNX file is ONNX Runtime for Python, in the release that nodes have.
-        """
+    One node runs on loopback, and the command line starts with an empty cache. Each model gets
+    one `model pull` or `model push`, with --trust-code if its file is a pickle or a .pt2.
+    one_command: the models for which that command succeeds.
+    wrong: the answers over REST that differ from the library's by more than 0.001, or 0.01 for an
+    image's score. The inputs are other ones than those of the conversion's own check.
+    The library of an ONNX file is ONNX Runtime for Python, in the release that nodes have.
+    """
         .lines()
         .toList();
   }

@@ -37,22 +37,22 @@ final class PlacementBench extends SimulatedBenchmark {
   @Override
   public List<String> method() {
     return """
-        The shipped gossip, planner, placement protocol, eviction and router under virtual time.
-        20 nodes with 4 cores; a model has 20 MB, a load takes 0.1 s, a request 20 ms (exponential).
-        They are the nodes of mesh scenarios, with their links, transfers and requests. Policy reaches all nodes at once.
-        herd: 50 models on one node's disk; their Placement and a request for each come at once, and
-        clients repeat until they are answered. Worst of 20 seeds.
-        shift: 1,000 requests a second for 5 models jump to a region 80 ms away. Followed: each model has
-        the two copies there that its load needs. p99: the minute after the jump over the minute before.
-        Worst of 3 seeds.
-        cache: 5,000 models, memory for 500, Zipf 0.9, 100 requests a second; 2 minutes after 8 of warm-up.
-        churn: 20 models with a minimum of 3; a node is replaced every 15 s for an hour; the longest time
-        below 3 copies, sampled every 100 ms.
-        partition: two regions, cut for over 3 minutes; below_min counts unloads that leave their side
-        with fewer than 3 copies. Worst of 5 seeds.
-        plan: 1,000 nodes, 10,000 models, all shards in one plan on one core. plan_all_s adds a copy of
-        every model in a cold JVM; plan_s follows it, after a commit that raises the minimum of 64 models.
-        """
+    The shipped gossip, planner, placement protocol, eviction and router under virtual time.
+    20 nodes with 4 cores; a model has 20 MB, a load takes 0.1 s, a request 20 ms (exponential).
+    They are the nodes of mesh scenarios, with their links, transfers and requests. Policy reaches all nodes at once.
+    herd: 50 models on one node's disk; their Placement and a request for each come at once, and
+    clients repeat until they are answered. Worst of 20 seeds.
+    shift: 1,000 requests a second for 5 models jump to a region 80 ms away. Followed: each model has
+    the two copies there that its load needs. p99: the minute after the jump over the minute before.
+    Worst of 3 seeds.
+    cache: 5,000 models, memory for 500, Zipf 0.9, 100 requests a second; 2 minutes after 8 of warm-up.
+    churn: 20 models with a minimum of 3; a node is replaced every 15 s for an hour; the longest time
+    below 3 copies, sampled every 100 ms.
+    partition: two regions, cut for over 3 minutes; below_min counts unloads that leave their side
+    with fewer than 3 copies. Worst of 5 seeds.
+    plan: 1,000 nodes, 10,000 models, all shards in one plan on one core. plan_all_s adds a copy of
+    every model in a cold JVM; plan_s follows it, after a commit that raises the minimum of 64 models.
+    """
         .lines()
         .toList();
   }

@@ -112,9 +112,8 @@ public record Result(
     StringBuilder line = new StringBuilder(name);
     figures.forEach(f -> line.append(' ').append(f.name()).append('=').append(f.text()));
     reasons()
-        .forEach(
-            (why, parts) ->
-                line.append(" (skipped " + String.join(", ", parts) + ": " + why + ")"));
+        .forEach((why, parts) ->
+            line.append(" (skipped " + String.join(", ", parts) + ": " + why + ")"));
     return line.toString();
   }
 

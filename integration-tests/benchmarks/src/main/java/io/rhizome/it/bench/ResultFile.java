@@ -76,12 +76,11 @@ final class ResultFile {
       parts.add("the run at commit " + origin().shortCommit());
     }
     keptRows()
-        .forEach(
-            (row, origin) -> {
-              if (!origin.isCurrent()) {
-                parts.add("the row " + row + " at commit " + origin.shortCommit());
-              }
-            });
+        .forEach((row, origin) -> {
+          if (!origin.isCurrent()) {
+            parts.add("the row " + row + " at commit " + origin.shortCommit());
+          }
+        });
     return parts;
   }
 

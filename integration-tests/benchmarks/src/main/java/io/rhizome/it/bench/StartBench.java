@@ -37,12 +37,12 @@ final class StartBench implements Benchmark {
   @Override
   public List<String> method() {
     return """
-        The launcher starts a single node without a model: once to warm the caches and unpack the
-        engine libraries, then %d measured times. The figures are medians.
-        ready_s: time from process start to the `ready:` line, which the node prints when its
-        engine is initialised and its ports are open.
-        rss_mb: VmRSS immediately afterwards.
-        """
+    The launcher starts a single node without a model: once to warm the caches and unpack the
+    engine libraries, then %d measured times. The figures are medians.
+    ready_s: time from process start to the `ready:` line, which the node prints when its
+    engine is initialised and its ports are open.
+    rss_mb: VmRSS immediately afterwards.
+    """
         .formatted(starts)
         .lines()
         .toList();

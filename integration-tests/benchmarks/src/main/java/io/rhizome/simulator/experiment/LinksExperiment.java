@@ -162,14 +162,13 @@ public final class LinksExperiment implements Experiment {
       NodeId probed = population.node(subject).id();
       population
           .mesh()
-          .onSend(
-              (from, to, packet) -> {
-                if (attemptNanos < 0
-                    && from == population.node(observer)
-                    && packet.stream().anyMatch(message -> isPing(message, probed))) {
-                  attemptNanos = population.nowNanos();
-                }
-              });
+          .onSend((from, to, packet) -> {
+            if (attemptNanos < 0
+                && from == population.node(observer)
+                && packet.stream().anyMatch(message -> isPing(message, probed))) {
+              attemptNanos = population.nowNanos();
+            }
+          });
     }
 
     private static boolean isPing(Message message, NodeId probed) {

@@ -176,14 +176,13 @@ public final class PartitionExperiment implements Experiment {
     FirstContact(Population population) {
       population
           .mesh()
-          .onPacket(
-              (reader, from, packet) -> {
-                int sender = population.number(from.id());
-                int here = population.number(reader.id());
-                if (atNanos < 0 && sender % SIDES != here % SIDES) {
-                  atNanos = population.nowNanos();
-                }
-              });
+          .onPacket((reader, from, packet) -> {
+            int sender = population.number(from.id());
+            int here = population.number(reader.id());
+            if (atNanos < 0 && sender % SIDES != here % SIDES) {
+              atNanos = population.nowNanos();
+            }
+          });
     }
   }
 

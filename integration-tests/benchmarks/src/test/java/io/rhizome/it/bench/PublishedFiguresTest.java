@@ -23,24 +23,22 @@ final class PublishedFiguresTest {
   @Test
   void noPublishedFigureIsOutdated() throws IOException {
     assertThat(ResultFile.readAll(Checkout.find().results()))
-        .allSatisfy(
-            (name, result) ->
-                assertThat(result.outdatedParts())
-                    .as(
-                        "run `deploy/bench %s` or delete its result; then run `deploy/bench tables`",
-                        name)
-                    .isEmpty());
+        .allSatisfy((name, result) ->
+            assertThat(result.outdatedParts())
+                .as(
+                    "run `deploy/bench %s` or delete its result; then run `deploy/bench tables`",
+                    name)
+                .isEmpty());
   }
 
   @Test
   void theDocumentationShowsThePublishedResults() throws IOException {
     GeneratedFiles.render(Checkout.find())
-        .forEach(
-            (file, content) ->
-                assertThat(file)
-                    .as("run `deploy/bench tables`")
-                    .usingCharset(UTF_8)
-                    .hasContent(content));
+        .forEach((file, content) ->
+            assertThat(file)
+                .as("run `deploy/bench tables`")
+                .usingCharset(UTF_8)
+                .hasContent(content));
   }
 
   @Test

@@ -103,15 +103,12 @@ final class SimulatedFleet {
     return (int)
         IntStream.range(0, uplinks.size())
             .mapToObj(this::ship)
-            .filter(
-                ship ->
-                    office.stream()
-                        .allMatch(
-                            node ->
-                                node.statusOf(ship) == Member.Status.ALIVE
-                                    && ship.statusOf(node) == Member.Status.ALIVE
-                                    && ship.incarnationOf(node.id()) >>> Integer.SIZE
-                                        == node.bootEpoch()))
+            .filter(ship ->
+                office.stream()
+                    .allMatch(node ->
+                        node.statusOf(ship) == Member.Status.ALIVE
+                            && ship.statusOf(node) == Member.Status.ALIVE
+                            && ship.incarnationOf(node.id()) >>> Integer.SIZE == node.bootEpoch()))
             .count();
   }
 

@@ -45,12 +45,11 @@ final class AlertOwnerRestarts implements Fault {
     this.sender = sender;
     world
         .journal()
-        .onLog(
-            event -> {
-              if (event.getFormattedMessage().contains("fired: site-absent " + subject + " ")) {
-                owners.add(Host.current());
-              }
-            });
+        .onLog(event -> {
+          if (event.getFormattedMessage().contains("fired: site-absent " + subject + " ")) {
+            owners.add(Host.current());
+          }
+        });
   }
 
   /** Records and ends its outages itself, so it returns none. */

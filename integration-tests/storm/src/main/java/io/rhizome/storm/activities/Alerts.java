@@ -168,9 +168,8 @@ public final class Alerts implements Activity {
     List<Outage> outages = stage.outagesSince(world.now().minus(REPORT_DELAY));
     boolean blips =
         outages.stream()
-            .allMatch(
-                outage ->
-                    outage.length(world.now()).compareTo(BLIP) <= 0 && outage.victims().isEmpty());
+            .allMatch(outage ->
+                outage.length(world.now()).compareTo(BLIP) <= 0 && outage.victims().isEmpty());
     if (blips
         && outages.size() <= MAX_BLIPS
         && firing.label("kind").equals("pipeline-down")
@@ -217,11 +216,9 @@ public final class Alerts implements Activity {
         && (notice.sentWhileLeaving()
             || stage.outagesSince(from).stream()
                 .filter(outage -> outage.overlaps(from, to))
-                .anyMatch(
-                    outage ->
-                        outage.isDown(sender)
-                            || mesh.nodes().stream()
-                                .anyMatch(node -> outage.separates(sender, node))));
+                .anyMatch(outage ->
+                    outage.isDown(sender)
+                        || mesh.nodes().stream().anyMatch(node -> outage.separates(sender, node))));
   }
 
   /** Returns whether the only node sent a notice and went down, all while its disk took nothing. */
@@ -299,9 +296,8 @@ public final class Alerts implements Activity {
   /** The last notice of an alert that was open during an outage has arrived since its start. */
   private boolean wasReported(Absence absence) {
     return latest.values().stream()
-        .anyMatch(
-            notice ->
-                notice.coversAbsenceOf(absence.node())
-                    && notice.arrival().compareTo(absence.outage().start()) > 0);
+        .anyMatch(notice ->
+            notice.coversAbsenceOf(absence.node())
+                && notice.arrival().compareTo(absence.outage().start()) > 0);
   }
 }

@@ -107,13 +107,12 @@ public final class Bundles implements Activity {
     List<MeshNode> atSea = running.stream().filter(node -> isCutOff(node, world.now())).toList();
     Optional<MeshNode> entry = Stage.pick(atSea.isEmpty() ? running : atSea, random);
     Optional<MeshNode> office =
-        entry.flatMap(
-            there ->
-                Stage.pick(
-                    running.stream()
-                        .filter(node -> !node.site().equals(there.site()) && !atSea.contains(node))
-                        .toList(),
-                    random));
+        entry.flatMap(there ->
+            Stage.pick(
+                running.stream()
+                    .filter(node -> !node.site().equals(there.site()) && !atSea.contains(node))
+                    .toList(),
+                random));
     Optional<Bundle> written =
         office.isEmpty() ? Optional.empty() : write(office.get(), entry.orElseThrow());
     if (written.isEmpty()) {
@@ -315,9 +314,8 @@ public final class Bundles implements Activity {
     return stage.outages().stream()
         .filter(outage -> outage.kind().equals("link") && !outage.isEnding())
         .filter(outage -> outage.start().compareTo(since) <= 0)
-        .anyMatch(
-            outage ->
-                stage.at(node.site()).stream()
-                    .allMatch(own -> others.stream().allMatch(far -> outage.separates(own, far))));
+        .anyMatch(outage ->
+            stage.at(node.site()).stream()
+                .allMatch(own -> others.stream().allMatch(far -> outage.separates(own, far))));
   }
 }

@@ -86,11 +86,10 @@ public final class Certificates implements Activity {
   /** A node that starts under a wrong clock has seen no jump. */
   private boolean mayBelieveItsClock(MeshNode node) {
     return outages(node, "clock")
-        .anyMatch(
-            clock ->
-                stage.world().now().minus(clock.start()).compareTo(DOUBT) > 0
-                    || stage.outagesSince(clock.start()).stream()
-                        .anyMatch(other -> other.isDown(node)));
+        .anyMatch(clock ->
+            stage.world().now().minus(clock.start()).compareTo(DOUBT) > 0
+                || stage.outagesSince(clock.start()).stream()
+                    .anyMatch(other -> other.isDown(node)));
   }
 
   /** Returns the failure of a call to a node's stable name, or null if there is none. */

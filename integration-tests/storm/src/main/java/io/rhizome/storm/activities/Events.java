@@ -132,9 +132,8 @@ public final class Events implements Activity {
   private boolean isWitness(MeshNode node, List<Outage> outages) {
     return stage.members().contains(node)
         && outages.stream()
-            .noneMatch(
-                outage ->
-                    outage.victims().contains(node)
-                        || founders.stream().anyMatch(other -> outage.separates(node, other)));
+            .noneMatch(outage ->
+                outage.victims().contains(node)
+                    || founders.stream().anyMatch(other -> outage.separates(node, other)));
   }
 }

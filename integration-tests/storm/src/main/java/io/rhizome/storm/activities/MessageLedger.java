@@ -43,12 +43,11 @@ final class MessageLedger {
 
   /** Notes that another node reads the topic now, which gets the messages without a result. */
   void onNewOwner(MeshNode node) {
-    messages.forEach(
-        (value, trails) -> {
-          if (ids.getOrDefault(value, Set.of()).size() < trails.size()) {
-            trails.stream().filter(MessageTrail::wasSent).forEach(trail -> trail.onNewOwner(node));
-          }
-        });
+    messages.forEach((value, trails) -> {
+      if (ids.getOrDefault(value, Set.of()).size() < trails.size()) {
+        trails.stream().filter(MessageTrail::wasSent).forEach(trail -> trail.onNewOwner(node));
+      }
+    });
   }
 
   private void checkOrder(long value, List<MessageTrail> trails, JsonNode result) {
@@ -94,13 +93,12 @@ final class MessageLedger {
   /** Describes the messages that have no result, if there are any. */
   List<String> unmet() {
     List<Long> missing = new ArrayList<>();
-    messages.forEach(
-        (value, trails) -> {
-          long due = trails.stream().filter(trail -> !trail.mayBeLost(stage)).count();
-          if (ids.getOrDefault(value, Set.of()).size() < due) {
-            missing.add(value);
-          }
-        });
+    messages.forEach((value, trails) -> {
+      long due = trails.stream().filter(trail -> !trail.mayBeLost(stage)).count();
+      if (ids.getOrDefault(value, Set.of()).size() < due) {
+        missing.add(value);
+      }
+    });
     return missing.isEmpty()
         ? List.of()
         : List.of(

@@ -103,14 +103,11 @@ final class MessageTrail {
   /** Returns whether one fault kept all notes of a connection from the next owner. */
   private static boolean wereApart(Stage stage, Connection last, MeshNode next) {
     return stage.outagesSince(last.opened).stream()
-        .filter(
-            outage ->
-                (outage.kind().equals("process") && outage.isDown(next))
-                    || outage.separates(last.node, next))
-        .anyMatch(
-            outage ->
-                outage.overlaps(last.opened, last.opened)
-                    && outage.overlaps(last.heard, last.heard));
+        .filter(outage ->
+            (outage.kind().equals("process") && outage.isDown(next))
+                || outage.separates(last.node, next))
+        .anyMatch(outage ->
+            outage.overlaps(last.opened, last.opened) && outage.overlaps(last.heard, last.heard));
   }
 
   /**

@@ -186,9 +186,8 @@ public final class Pipelines implements Activity {
   private void checkNoSessionIsReportedLost() {
     mesh.admin(stage.members().get(0), "events?kind=" + SESSION_LOST)
         .filter(events -> events.findValuesAsText("kind").contains(SESSION_LOST))
-        .ifPresent(
-            events ->
-                world.violation("a session is reported lost only if it was", events.toString()));
+        .ifPresent(events ->
+            world.violation("a session is reported lost only if it was", events.toString()));
   }
 
   /** Returns whether the broker may be reading what was sent to it while it was silent. */

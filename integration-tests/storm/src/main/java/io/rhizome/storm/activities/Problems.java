@@ -215,9 +215,8 @@ public final class Problems implements Activity {
     // The list must then say that it is incomplete, or why.
     return !listed.missing().isEmpty()
         || listed.problems().stream()
-            .anyMatch(
-                problem ->
-                    ABSENCES.contains(problem.kind()) || problem.kind().equals("clock-wrong"));
+            .anyMatch(problem ->
+                ABSENCES.contains(problem.kind()) || problem.kind().equals("clock-wrong"));
   }
 
   @Override

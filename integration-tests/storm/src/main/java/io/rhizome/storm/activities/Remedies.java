@@ -184,19 +184,16 @@ public final class Remedies implements Activity {
   /** The absence of a site stands for that of its nodes, and names one of them in its remedy. */
   private Optional<String> printedCommand(String kind, MeshNode subject, MeshNode via) {
     return ListedProblems.at(stage.mesh(), via)
-        .flatMap(
-            listed ->
-                listed
-                    .find(kind, subject.name())
-                    .or(
-                        () ->
-                            listed
-                                .find("site-absent", subject.site())
-                                .filter(
-                                    site ->
-                                        kind.equals("node-absent")
-                                            && (site.remedy().contains(subject.name())
-                                                || site.summary().contains("policy is frozen")))))
+        .flatMap(listed ->
+            listed
+                .find(kind, subject.name())
+                .or(() ->
+                    listed
+                        .find("site-absent", subject.site())
+                        .filter(site ->
+                            kind.equals("node-absent")
+                                && (site.remedy().contains(subject.name())
+                                    || site.summary().contains("policy is frozen")))))
         .flatMap(problem -> problem.commands().stream().findFirst());
   }
 

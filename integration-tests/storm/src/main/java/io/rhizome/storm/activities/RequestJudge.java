@@ -145,11 +145,10 @@ final class RequestJudge {
     public boolean leftItsZone() {
       return request.succeeded()
           && stage.mesh().nodes().stream()
-              .filter(
-                  node ->
-                      node.name().equals(request.holder())
-                          || node.equals(request.entry())
-                          || request.path().contains(node.name()))
+              .filter(node ->
+                  node.name().equals(request.holder())
+                      || node.equals(request.entry())
+                      || request.path().contains(node.name()))
               .anyMatch(node -> !Zone.allows(request.model(), node));
     }
 

@@ -76,17 +76,15 @@ final class VersionJudge {
     List<Outage> outages = stage.outagesSince(switched);
     boolean badDisk =
         outages.stream()
-            .anyMatch(
-                outage ->
-                    List.of("disk", "damage").contains(outage.kind())
-                        && outage.victims().contains(entry));
+            .anyMatch(outage ->
+                List.of("disk", "damage").contains(outage.kind())
+                    && outage.victims().contains(entry));
     return !stage.hasKeptItsKey(entry, switched)
         || outages.stream()
             .filter(outage -> outage.isDown(entry))
-            .anyMatch(
-                stop ->
-                    badDisk
-                        || (stop.start().compareTo(switched) >= 0
-                            && stop.start().compareTo(switched.plus(SAVE_TIME)) < 0));
+            .anyMatch(stop ->
+                badDisk
+                    || (stop.start().compareTo(switched) >= 0
+                        && stop.start().compareTo(switched.plus(SAVE_TIME)) < 0));
   }
 }

@@ -164,15 +164,14 @@ public final class DiskHooks {
 
   private static void closeWithProcess(Closeable file, Runnable forget) {
     VirtualProcess.current()
-        .onEnd(
-            () -> {
-              forget.run();
-              try {
-                file.close();
-              } catch (IOException e) {
-                throw Scheduler.broken(e);
-              }
-            });
+        .onEnd(() -> {
+          forget.run();
+          try {
+            file.close();
+          } catch (IOException e) {
+            throw Scheduler.broken(e);
+          }
+        });
   }
 
   @Hook(kind = BEFORE, of = CHANNEL + "write(Ljava/nio/ByteBuffer;)I")

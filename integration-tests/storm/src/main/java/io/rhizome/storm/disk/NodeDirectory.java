@@ -68,10 +68,9 @@ public final class NodeDirectory {
         : Stream.of(Kind.values())
             .filter(kind -> kind.paths.matcher(name).matches())
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        name
-                            + " has no known recovery; keep it as a StateFile, or add it to NodeDirectory and docs/reference/state.md"));
+            .orElseThrow(() ->
+                new IllegalStateException(
+                    name
+                        + " has no known recovery; keep it as a StateFile, or add it to NodeDirectory and docs/reference/state.md"));
   }
 }

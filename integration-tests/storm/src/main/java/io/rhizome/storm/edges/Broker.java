@@ -107,10 +107,9 @@ public final class Broker {
   void accept(Message message) {
     observer.onAccepted(message);
     sessions.values().stream()
-        .filter(
-            session ->
-                session.topic.equals(message.topic)
-                    || session.topic.equals(message.topic.replaceFirst("[^/]*$", "+")))
+        .filter(session ->
+            session.topic.equals(message.topic)
+                || session.topic.equals(message.topic.replaceFirst("[^/]*$", "+")))
         .forEach(session -> session.add(message));
   }
 

@@ -85,14 +85,13 @@ public final class ConnectProxy {
               .handler(new Copy(client))
               .connect(host, port);
       client.pipeline().replace(this, "copy", new Copy(server.channel()));
-      server.addListener(
-          connected -> {
-            if (connected.isSuccess()) {
-              var unused = answer(client, "200 Connection established");
-            } else {
-              answer(client, "502 Bad Gateway").addListener(ChannelFutureListener.CLOSE);
-            }
-          });
+      server.addListener(connected -> {
+        if (connected.isSuccess()) {
+          var unused = answer(client, "200 Connection established");
+        } else {
+          answer(client, "502 Bad Gateway").addListener(ChannelFutureListener.CLOSE);
+        }
+      });
     }
   }
 

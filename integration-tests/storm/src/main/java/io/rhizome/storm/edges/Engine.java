@@ -102,7 +102,8 @@ public final class Engine {
           json(
               """
               {"object":"list","data":[{"id":"%s","owned_by":"%s","max_model_len":4096,\
-              "root":"storm/%s","meta":{"size":%d,"n_params":1,"n_vocab":1,"n_embd":1}}]}"""
+              "root":"storm/%s","meta":{"size":%d,"n_params":1,"n_vocab":1,"n_embd":1}}]}\
+              """
                   .formatted(MODEL, owner, otherWeights ? "other" : MODEL, otherWeights ? 2 : 1));
       case "/props" -> json("{\"total_slots\":2,\"default_generation_settings\":{\"n_ctx\":4096}}");
       case "/completion" -> json("{\"content\":\"\",\"stop\":true}");
@@ -110,18 +111,17 @@ public final class Engine {
       case "/v1/embeddings" ->
           json(
               """
-              {"data":[{"index":0,"embedding":[%d]}],"usage":{"prompt_tokens":1}}"""
+              {"data":[{"index":0,"embedding":[%d]}],"usage":{"prompt_tokens":1}}\
+              """
                   .formatted(embeddingOf(prompt)));
       default ->
           TextFormat.at(context.path())
-              .map(
-                  format ->
-                      body.path("stream").asBoolean()
-                          ? stream(
-                              context, format, prompt, begun, body.path("max_tokens").asInt(TOKENS))
-                          : HttpResponse.delayed(
-                              json(format.whole(answerTo(prompt))),
-                              TOKEN_TIME.multipliedBy(TOKENS)))
+              .map(format ->
+                  body.path("stream").asBoolean()
+                      ? stream(
+                          context, format, prompt, begun, body.path("max_tokens").asInt(TOKENS))
+                      : HttpResponse.delayed(
+                          json(format.whole(answerTo(prompt))), TOKEN_TIME.multipliedBy(TOKENS)))
               .orElseGet(() -> HttpResponse.of(HttpStatus.NOT_FOUND));
     };
   }

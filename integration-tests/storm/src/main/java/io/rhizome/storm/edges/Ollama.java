@@ -127,11 +127,10 @@ public final class Ollama {
   private HttpResponse list(String field, String entryFormat) {
     return json(
         manifests.entrySet().stream()
-            .map(
-                model ->
-                    entryFormat.formatted(
-                        model.getKey(),
-                        Digest.sha256(model.getValue().getBytes(StandardCharsets.UTF_8))))
+            .map(model ->
+                entryFormat.formatted(
+                    model.getKey(),
+                    Digest.sha256(model.getValue().getBytes(StandardCharsets.UTF_8))))
             .collect(Collectors.joining(",", "{\"" + field + "\":[", "]}")));
   }
 

@@ -80,17 +80,15 @@ public final class StandIn {
         name + "-dead",
         (stage, random) ->
             Stage.pick(servers, random)
-                .flatMap(
-                    one ->
-                        one.kill(one.address() + ":")
-                            .map(outage -> outage.affects(List.of(users.apply(one))))),
+                .flatMap(one ->
+                    one.kill(one.address() + ":")
+                        .map(outage -> outage.affects(List.of(users.apply(one))))),
         name + "-silent",
         (stage, random) ->
             Stage.pick(servers, random)
-                .flatMap(
-                    one ->
-                        one.freeze(one.address() + ":")
-                            .map(outage -> outage.affects(List.of(users.apply(one))))));
+                .flatMap(one ->
+                    one.freeze(one.address() + ":")
+                        .map(outage -> outage.affects(List.of(users.apply(one))))));
   }
 
   /**

@@ -78,9 +78,8 @@ public final class LinkFaults {
 
   private Optional<Outage> cutNode(Stage stage, Random random) {
     return Stage.pick(stage.members(), random)
-        .map(
-            node ->
-                isolate(stage, node + " is cut off", List.of(node)).namedBy(List.of(node.name())));
+        .map(node ->
+            isolate(stage, node + " is cut off", List.of(node)).namedBy(List.of(node.name())));
   }
 
   private Outage isolate(Stage stage, String text, List<MeshNode> side) {

@@ -120,18 +120,16 @@ final class Fleet {
     await(
         "all ships serve " + models,
         () ->
-            countShips(
-                    info -> {
-                      Set<String> ready = new HashSet<>();
-                      info.path("models")
-                          .forEach(
-                              held ->
-                                  ready.add(
-                                      held.path("state").asText().equals("READY")
-                                          ? held.path("name").asText()
-                                          : ""));
-                      return ready.containsAll(models);
-                    })
+            countShips(info -> {
+              Set<String> ready = new HashSet<>();
+              info.path("models")
+                  .forEach(held ->
+                      ready.add(
+                          held.path("state").asText().equals("READY")
+                              ? held.path("name").asText()
+                              : ""));
+              return ready.containsAll(models);
+            })
                 == ships.size());
   }
 

@@ -84,10 +84,8 @@ public final class FleetStorm implements Scenario {
 
   private static boolean touchesOffice(Fleet fleet, Outage outage) {
     return fleet.office().stream()
-        .anyMatch(
-            one ->
-                fleet.stage().mesh().nodes().stream()
-                    .anyMatch(other -> outage.separates(one, other)));
+        .anyMatch(one ->
+            fleet.stage().mesh().nodes().stream().anyMatch(other -> outage.separates(one, other)));
   }
 
   private void sendRequests(Fleet fleet) {

@@ -215,11 +215,10 @@ final class Connection {
       readiness.onChange();
     }
     long next = nextExpected;
-    reply(
-        other -> {
-          other.heardNanos = Scheduler.nowNanos();
-          Objects.requireNonNull(other.sender).onAcknowledged(next, sentNanos);
-        });
+    reply(other -> {
+      other.heardNanos = Scheduler.nowNanos();
+      Objects.requireNonNull(other.sender).onAcknowledged(next, sentNanos);
+    });
   }
 
   /**

@@ -38,12 +38,11 @@ public final class VirtualMulticast {
     @Override
     public void search() {
       List.copyOf(ANNOUNCERS).stream()
-          .filter(
-              other ->
-                  other.process.isAlive()
-                      && other.network().equals(network())
-                      && reaches(other)
-                      && other.reaches(this))
+          .filter(other ->
+              other.process.isAlive()
+                  && other.network().equals(network())
+                  && reaches(other)
+                  && other.reaches(this))
           .forEach(other -> listener.accept(other.own));
     }
 

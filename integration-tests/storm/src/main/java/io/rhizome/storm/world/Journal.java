@@ -43,23 +43,21 @@ public final class Journal {
 
   /** Calls a listener with each warning and error, in the thread that logs it. */
   public void onWarning(Consumer<ILoggingEvent> listener) {
-    onLog(
-        event -> {
-          if (event.getLevel().isGreaterOrEqual(Level.WARN)) {
-            listener.accept(event);
-          }
-        });
+    onLog(event -> {
+      if (event.getLevel().isGreaterOrEqual(Level.WARN)) {
+        listener.accept(event);
+      }
+    });
   }
 
   /** Turns on the debug lines of one logger, and calls a listener with each of its messages. */
   public void onDebug(String logger, Consumer<String> listener) {
     ((Logger) LoggerFactory.getLogger(logger)).setLevel(Level.DEBUG);
-    onLog(
-        event -> {
-          if (event.getLoggerName().equals(logger)) {
-            listener.accept(event.getFormattedMessage());
-          }
-        });
+    onLog(event -> {
+      if (event.getLoggerName().equals(logger)) {
+        listener.accept(event.getFormattedMessage());
+      }
+    });
   }
 
   /** Calls a listener with each event of any level, in the thread that logs it. */

@@ -81,11 +81,10 @@ public final class World {
   }
 
   private void play(Scenario scenario) {
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, e) ->
-            violation(
-                "no thread dies",
-                thread.getName() + " of " + Host.current() + ": " + Journal.trace(e)));
+    Thread.setDefaultUncaughtExceptionHandler((thread, e) ->
+        violation(
+            "no thread dies",
+            thread.getName() + " of " + Host.current() + ": " + Journal.trace(e)));
     guarded(() -> scenario.play(this));
     reached.forEach((state, count) -> System.out.println("reached " + count + " " + state));
     System.out.printf(

@@ -59,9 +59,8 @@ final class BrokenLinkScenario implements Scenario {
   private static void awaitStatus(ScriptedMesh mesh, MeshNode node, String key, int status)
       throws Exception {
     String url = mesh.mesh().url(node, "/admin/v1/policy/status");
-    mesh.eventually(
-        () ->
-            assertThat(mesh.mesh().http().get(url, key, ScriptedMesh.LIMIT).status())
-                .isEqualTo(status));
+    mesh.eventually(() ->
+        assertThat(mesh.mesh().http().get(url, key, ScriptedMesh.LIMIT).status())
+            .isEqualTo(status));
   }
 }

@@ -293,10 +293,8 @@ final class BundlesScenario implements Scenario {
       mesh.eventually(() -> assertThat(mesh.copies(OFFICE, "scale", 3, "READY")).containsAll(SHIP));
       mesh.world().pass(Duration.ofSeconds(70));
 
-      mesh.eventually(
-          () ->
-              assertThat(mesh.copies(OFFICE, "scale", 1, "READY"))
-                  .doesNotContainAnyElementsOf(SHIP));
+      mesh.eventually(() ->
+          assertThat(mesh.copies(OFFICE, "scale", 1, "READY")).doesNotContainAnyElementsOf(SHIP));
       assertThat(mesh.copies(OFFICE, "scale", 3, "READY")).containsAll(SHIP);
       assertShipAnswers("scale", 3);
       assertKeyIsDeleted();
@@ -462,13 +460,12 @@ final class BundlesScenario implements Scenario {
 
     private void assertShipAnswers(String model, long factor) throws Exception {
       for (int i : SHIP) {
-        mesh.eventually(
-            () ->
-                assertThat(
-                        ScriptedMesh.succeeded(infer(i, mesh.mesh().key("client"), model))
-                            .at("/outputs/0/data/0")
-                            .asLong())
-                    .isEqualTo(factor));
+        mesh.eventually(() ->
+            assertThat(
+                    ScriptedMesh.succeeded(infer(i, mesh.mesh().key("client"), model))
+                        .at("/outputs/0/data/0")
+                        .asLong())
+                .isEqualTo(factor));
       }
     }
   }

@@ -71,12 +71,11 @@ final class ColdModelScenario implements Scenario {
     mesh.awaitHolders(Digits.MODEL, 0);
     SortedSet<String> chosen = new TreeSet<>();
     for (int i : mesh.all()) {
-      mesh.eventually(
-          () -> {
-            JsonNode route = mesh.json(i, "model", "explain", Digits.MODEL);
-            assertThat(route.toString()).contains("chosen; cold: must load the model first");
-            chosen.add(route.get("chosen").asText());
-          });
+      mesh.eventually(() -> {
+        JsonNode route = mesh.json(i, "model", "explain", Digits.MODEL);
+        assertThat(route.toString()).contains("chosen; cold: must load the model first");
+        chosen.add(route.get("chosen").asText());
+      });
     }
     assertThat(chosen).hasSize(1);
   }

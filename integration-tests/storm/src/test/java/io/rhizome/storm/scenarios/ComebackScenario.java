@@ -59,10 +59,9 @@ final class ComebackScenario implements Scenario {
     for (int i : away) {
       mesh.restart(i);
       Duration ready = mesh.world().now();
-      mesh.eventually(
-          () ->
-              assertThat(mesh.admin(i, "policy/status").get("version").asLong())
-                  .isGreaterThanOrEqualTo(version));
+      mesh.eventually(() ->
+          assertThat(mesh.admin(i, "policy/status").get("version").asLong())
+              .isGreaterThanOrEqualTo(version));
       assertThat(mesh.world().now().minus(ready)).isLessThan(Duration.ofSeconds(60));
     }
     mesh.eventually(() -> assertThat(mesh.voters()).hasSameElementsAs(strangers));

@@ -76,9 +76,8 @@ final class DamagedFilesScenario implements Scenario {
 
   private static boolean isNamed(Map.Entry<Path, Kind> file, String... names) {
     return Stream.of(names)
-        .anyMatch(
-            name ->
-                file.getKey().endsWith(name) || file.getKey().endsWith("." + name + ".checked"));
+        .anyMatch(name ->
+            file.getKey().endsWith(name) || file.getKey().endsWith("." + name + ".checked"));
   }
 
   private void survives(

@@ -65,11 +65,10 @@ final class DefaultPlacementScenario implements Scenario {
     awaitCopies(mesh, 1, "tried", 1, "EVICTED", 2);
     mesh.operate(1, "rollout", "start", "tried");
 
-    mesh.eventually(
-        () ->
-            assertThat(mesh.admin(1, "rollouts").findValuesAsText("old_copies"))
-                .filteredOn(copies -> !copies.equals("0"))
-                .containsExactly("1"));
+    mesh.eventually(() ->
+        assertThat(mesh.admin(1, "rollouts").findValuesAsText("old_copies"))
+            .filteredOn(copies -> !copies.equals("0"))
+            .containsExactly("1"));
     mesh.operate(1, "policy", "rm", "Rollout/tried");
   }
 
@@ -81,10 +80,9 @@ final class DefaultPlacementScenario implements Scenario {
         ---
         {kind: Placement, name: default, spec: {model: twice, replicas: {min: 2}}}
         """);
-    mesh.eventually(
-        () ->
-            assertThat(push(mesh, "abroad", "--version", "1").err())
-                .contains("a Route's residency zones"));
+    mesh.eventually(() ->
+        assertThat(push(mesh, "abroad", "--version", "1").err())
+            .contains("a Route's residency zones"));
     assertThat(mesh.operate(1, "placement", "status").out())
         .containsPattern("abroad +1 +rhizome-default +0 ")
         .contains("does not count on node-1");
@@ -96,10 +94,9 @@ final class DefaultPlacementScenario implements Scenario {
         .contains("'twice' version 2 is not placed");
 
     mesh.operate(1, "policy", "rm", "Placement/rhizome-default");
-    mesh.eventually(
-        () ->
-            assertThat(push(mesh, "alone", "--version", "1").err())
-                .contains("one copy", "rhizome placement default"));
+    mesh.eventually(() ->
+        assertThat(push(mesh, "alone", "--version", "1").err())
+            .contains("one copy", "rhizome placement default"));
     mesh.operate(1, "placement", "default");
     awaitCopies(mesh, 1, "alone", 1, "EVICTED", 2);
   }
@@ -116,11 +113,10 @@ final class DefaultPlacementScenario implements Scenario {
       load.awaitAnswers(200);
     }
 
-    mesh.eventually(
-        () ->
-            assertThat(List.of("READY", "EVICTED"))
-                .as("a second copy")
-                .anyMatch(state -> mesh.copies(3, Digits.MODEL, 1, state).contains(3)));
+    mesh.eventually(() ->
+        assertThat(List.of("READY", "EVICTED"))
+            .as("a second copy")
+            .anyMatch(state -> mesh.copies(3, Digits.MODEL, 1, state).contains(3)));
   }
 
   private static Program push(ScriptedMesh mesh, String model, String... options) {
@@ -130,10 +126,9 @@ final class DefaultPlacementScenario implements Scenario {
   private static void awaitCopies(
       ScriptedMesh mesh, int asked, String model, long version, String state, Integer... nodes)
       throws Exception {
-    mesh.eventually(
-        () ->
-            assertThat(mesh.copies(asked, model, version, state))
-                .as("%s %d %s", model, version, state)
-                .containsExactly(nodes));
+    mesh.eventually(() ->
+        assertThat(mesh.copies(asked, model, version, state))
+            .as("%s %d %s", model, version, state)
+            .containsExactly(nodes));
   }
 }

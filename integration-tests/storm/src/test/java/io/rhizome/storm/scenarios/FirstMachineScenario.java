@@ -93,10 +93,8 @@ final class FirstMachineScenario implements Scenario {
     assertThat(laptop.run("status").orThrow().out()).contains("cannot be renewed", "replace-ca");
     laptop.run("mesh", "replace-ca").orThrow();
     laptop.run("mesh", "replace-ca", "--finish").orThrow();
-    mesh.eventually(
-        () ->
-            assertThat(laptop.run("status").orThrow().out())
-                .contains("1 usable of 1", "none seen"));
+    mesh.eventually(() ->
+        assertThat(laptop.run("status").orThrow().out()).contains("1 usable of 1", "none seen"));
   }
 
   private static String newCode(ScriptedMesh mesh) throws IOException {

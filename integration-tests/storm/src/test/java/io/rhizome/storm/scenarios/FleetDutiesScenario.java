@@ -144,16 +144,14 @@ final class FleetDutiesScenario implements Scenario {
         "--compare",
         "none");
     mesh.pushBuiltIn(1, "timer", "m", "--param", "service_millis=0.5");
-    mesh.eventually(
-        () -> {
-          for (int node : List.of(1, 4, 6, 8)) {
-            for (int i = 0; i < 4; i++) {
-              ScriptedMesh.succeeded(mesh.infer(node, "m", REQUEST, ScriptedMesh.LIMIT));
-            }
-          }
-          assertThat(mesh.admin(1, "rollouts").at("/rollouts/0/phase").asText())
-              .isEqualTo("COMPLETED");
-        });
+    mesh.eventually(() -> {
+      for (int node : List.of(1, 4, 6, 8)) {
+        for (int i = 0; i < 4; i++) {
+          ScriptedMesh.succeeded(mesh.infer(node, "m", REQUEST, ScriptedMesh.LIMIT));
+        }
+      }
+      assertThat(mesh.admin(1, "rollouts").at("/rollouts/0/phase").asText()).isEqualTo("COMPLETED");
+    });
     assertThat(mesh.admin(1, "rollouts").at("/rollouts/0/waves/0/sites")).hasSize(3);
     mesh.restart(SHIP_C);
     mesh.eventually(
@@ -192,10 +190,10 @@ final class FleetDutiesScenario implements Scenario {
     mesh.apply(
         4,
         """
-    kind: Placement
-    name: far
-    spec: {model: far, nodes: site = "d", replicas: {min: 1}}
-    """);
+        kind: Placement
+        name: far
+        spec: {model: far, nodes: site = "d", replicas: {min: 1}}
+        """);
     mesh.pushBuiltIn(8, "timer", "far", "--param", "service_millis=1");
     mesh.eventually(() -> inferFar(mesh));
     assertThat(mesh.copies(1, "far", 1, "READY")).containsExactly(8);
@@ -265,10 +263,9 @@ final class FleetDutiesScenario implements Scenario {
     assertThat(
             mesh.tryToOperate(6, "policy", "recover", "--from", "node-6", "--from-excerpt").err())
         .contains("--expel-unknown");
-    mesh.eventually(
-        () ->
-            mesh.operate(
-                6, "policy", "recover", "--from", "node-6", "--from-excerpt", "--expel-unknown"));
+    mesh.eventually(() ->
+        mesh.operate(
+            6, "policy", "recover", "--from", "node-6", "--from-excerpt", "--expel-unknown"));
     mesh.restart(OFFICE);
     mesh.eventually(() -> assertThat(mesh.voters()).isEqualTo(OFFICE));
     assertThat(mesh.json(1, "policy", "ls").findValuesAsText("kind"))

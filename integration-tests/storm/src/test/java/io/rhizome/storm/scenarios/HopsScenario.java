@@ -74,11 +74,9 @@ final class HopsScenario implements Scenario {
 
   private static void aLostRelayIsNamedFirst(ScriptedMesh mesh) throws Exception {
     mesh.kill(3);
-    mesh.eventually(
-        () ->
-            assertThat(mesh.admin(1, "problems").toString())
-                .contains(
-                    "node-4; it lies behind node node-3", "node-5; it lies behind node node-3"));
+    mesh.eventually(() ->
+        assertThat(mesh.admin(1, "problems").toString())
+            .contains("node-4; it lies behind node node-3", "node-5; it lies behind node node-3"));
     String status = mesh.tryToOperate(1, "status").out();
     assertThat(status)
         .containsPattern("PROBLEM\\s+critical +node-3 .*the path ends at node node-2")
@@ -97,11 +95,10 @@ final class HopsScenario implements Scenario {
     mesh.apply(1, ZONES);
     mesh.eventually(
         () -> assertThat(digits.send(5, 0).text()).contains("node-2", "residencyZones"));
-    mesh.eventually(
-        () ->
-            assertThat(mesh.tryToOperate(5, "status").out())
-                .contains(
-                    "4 usable of 5", "the path ends at node node-3, because node node-2 may not"));
+    mesh.eventually(() ->
+        assertThat(mesh.tryToOperate(5, "status").out())
+            .contains(
+                "4 usable of 5", "the path ends at node node-3, because node node-2 may not"));
     setLink(mesh, 1, 5, true);
     mesh.eventually(() -> digits.classify(3, 0));
     mesh.awaitOutput(3, "path to node-1: via node-4, node-5", "model", "explain", Digits.MODEL);

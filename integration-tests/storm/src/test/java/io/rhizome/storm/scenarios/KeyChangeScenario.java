@@ -146,10 +146,9 @@ final class KeyChangeScenario implements Scenario {
     SiteDocuments sites = new SiteDocuments(mesh);
     sites.writeSoon(SHIP, "restored");
     for (int i : mesh.all()) {
-      mesh.eventually(
-          () ->
-              assertThat(mesh.admin(i, "policy").findValuesAsText("name"))
-                  .contains("later", "restored"));
+      mesh.eventually(() ->
+          assertThat(mesh.admin(i, "policy").findValuesAsText("name"))
+              .contains("later", "restored"));
       assertThat(mesh.json(i, "operator", "ls").findValuesAsText("name")).containsExactly("fourth");
     }
     mesh.eventually(() -> assertThat(mesh.admin(OFFICE, "problems").get("problems")).isEmpty());

@@ -89,9 +89,8 @@ final class LeaveScenario implements Scenario {
     assertThat(mesh.operate(heir, "operator", "ls").out()).contains("recovery-code");
     assertThat(mesh.operate(heir, "status").out()).contains("cannot be renewed", "certify --due");
     mesh.operate(heir, "node", "certify", "--due");
-    mesh.eventually(
-        () ->
-            assertThat(mesh.operate(heir, "status").out()).contains("1 usable of 1", "none seen"));
+    mesh.eventually(() ->
+        assertThat(mesh.operate(heir, "status").out()).contains("1 usable of 1", "none seen"));
   }
 
   /** All hosts are one real process, so the script stops the node when the command asks for it. */

@@ -84,11 +84,10 @@ final class OlderMeshScenario implements Scenario {
   /** The thief's means work here, so their failure in {@link DishonestMemberScenario} counts. */
   private static void protectAfterATheft(ScriptedMesh mesh, Thief thief) throws Exception {
     thief.tamperWith(mesh.node(LEADER));
-    mesh.eventually(
-        () -> {
-          thief.propose(mesh.node(LEADER));
-          assertThat(thief.hasKeyAt(mesh.node(OTHER))).isTrue();
-        });
+    mesh.eventually(() -> {
+      thief.propose(mesh.node(LEADER));
+      assertThat(thief.hasKeyAt(mesh.node(OTHER))).isTrue();
+    });
     thief.restore(mesh.node(LEADER));
     assertThat(thief.isOperatorAt(mesh.node(OTHER))).isTrue();
 

@@ -65,16 +65,15 @@ final class PlacementScenario implements Scenario {
   private static List<Integer> awaitCopies(
       ScriptedMesh mesh, int asked, Predicate<List<Integer>> condition) throws Exception {
     List<Integer> holders = new ArrayList<>();
-    mesh.eventually(
-        () -> {
-          holders.clear();
-          for (JsonNode copy : mesh.json(asked, "placement", "status").at("/models/0/copies")) {
-            if (copy.path("state").asText().equals("READY")) {
-              holders.add(ScriptedMesh.number(copy.path("node").asText()));
-            }
-          }
-          assertThat(holders).hasSize(2).matches(unused -> condition.test(holders));
-        });
+    mesh.eventually(() -> {
+      holders.clear();
+      for (JsonNode copy : mesh.json(asked, "placement", "status").at("/models/0/copies")) {
+        if (copy.path("state").asText().equals("READY")) {
+          holders.add(ScriptedMesh.number(copy.path("node").asText()));
+        }
+      }
+      assertThat(holders).hasSize(2).matches(unused -> condition.test(holders));
+    });
     return holders;
   }
 }

@@ -21,18 +21,15 @@ final class ReportsScenario implements Scenario {
       for (int i = 0; i < 3; i++) {
         digits.classify(ENTRY, i);
       }
-      mesh.eventually(
-          () ->
-              assertThat(mesh.operate(HOLDER, "status", "--region", "eu").out())
-                  .contains("3 requests, 0 failed")
-                  .containsPattern("digits +3 +0 +[0-9.]+ m?s")
-                  .containsPattern("p -> s +3 +0"));
+      mesh.eventually(() ->
+          assertThat(mesh.operate(HOLDER, "status", "--region", "eu").out())
+              .contains("3 requests, 0 failed")
+              .containsPattern("digits +3 +0 +[0-9.]+ m?s")
+              .containsPattern("p -> s +3 +0"));
 
       mesh.kill(HOLDER);
-      mesh.eventually(
-          () ->
-              assertThat(mesh.get(ENTRY, "/admin/v1/events?kind=site").text())
-                  .contains("site-away"));
+      mesh.eventually(() ->
+          assertThat(mesh.get(ENTRY, "/admin/v1/events?kind=site").text()).contains("site-away"));
       assertThat(digits.send(ENTRY, 0).status()).isGreaterThanOrEqualTo(400);
       mesh.stop(ENTRY);
       mesh.restart(ENTRY);
@@ -40,10 +37,9 @@ final class ReportsScenario implements Scenario {
       assertThat(mesh.operate(ENTRY, "mesh", "events").out())
           .containsOnlyOnce("node node-1 at site s stopped answering")
           .containsOnlyOnce("site s is away");
-      mesh.eventually(
-          () ->
-              assertThat(mesh.get(ENTRY, "/admin/v1/reports?live=true&from_millis=1").text())
-                  .containsPattern("\"succeeded\":3,\"failed\":\\{\"[a-z_]+\":1"));
+      mesh.eventually(() ->
+          assertThat(mesh.get(ENTRY, "/admin/v1/reports?live=true&from_millis=1").text())
+              .containsPattern("\"succeeded\":3,\"failed\":\\{\"[a-z_]+\":1"));
       assertThat(mesh.operate(ENTRY, "status", "--mesh", "--since", "1h").out())
           .contains("4 requests, 1 failed; some reports are missing")
           .containsPattern("\\bp +digits +1 [a-z_]+\n")

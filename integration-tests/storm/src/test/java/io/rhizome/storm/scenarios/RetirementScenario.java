@@ -57,10 +57,9 @@ final class RetirementScenario implements Scenario {
       load.awaitAnswers(20);
     }
     String node = mesh.node(2).address() + ":8001";
-    mesh.eventually(
-        () ->
-            ScriptedMesh.assertFailed(
-                mesh.run("operator", "ls", "--node", node, "--operator-key", leaked.toString())));
+    mesh.eventually(() ->
+        ScriptedMesh.assertFailed(
+            mesh.run("operator", "ls", "--node", node, "--operator-key", leaked.toString())));
     assertThat(mesh.json(2, "operator", "ls").get("operators")).hasSize(1);
   }
 
@@ -126,13 +125,12 @@ final class RetirementScenario implements Scenario {
     mesh.awaitOutput(4, "2 usable of 2", "status");
     mesh.awaitOutput(4, "digits +1 +\\w+ +node-[24]", "model", "ls");
     mesh.awaitOutput(4, "shelved +1 +\\w+ +- +- +node-[24]", "model", "ls");
-    mesh.eventually(
-        () -> {
-          JsonNode policy = mesh.json(4, "policy", "status");
-          assertThat(policy.get("voters").toString()).doesNotContain(id);
-          // The retirement ends with a new mesh key, on which the next rotation builds.
-          assertThat(policy.findValuesAsText("lag")).containsOnly("0");
-        });
+    mesh.eventually(() -> {
+      JsonNode policy = mesh.json(4, "policy", "status");
+      assertThat(policy.get("voters").toString()).doesNotContain(id);
+      // The retirement ends with a new mesh key, on which the next rotation builds.
+      assertThat(policy.findValuesAsText("lag")).containsOnly("0");
+    });
     mesh.operate(4, "mesh", "rotate-key");
   }
 }

@@ -53,15 +53,14 @@ final class RevocationsScenario implements Scenario {
     mesh.restart(DESKTOP);
 
     // The desktop takes the laptop's policy, which has the key, and still never accepts it.
-    mesh.eventually(
-        () -> {
-          if (status(mesh, DESKTOP, key) == 200) {
-            throw new IOException("the desktop has accepted the deleted key");
-          }
-          assertThat(mesh.admin(DESKTOP, "policy/status").get("epoch").asLong()).isEqualTo(1);
-          assertThat(mesh.operate(DESKTOP, "policy", "audit").out())
-              .contains("recover:", "delete ApiKey/" + key.split("\\.", -1)[1], "Revoked/sign-in");
-        });
+    mesh.eventually(() -> {
+      if (status(mesh, DESKTOP, key) == 200) {
+        throw new IOException("the desktop has accepted the deleted key");
+      }
+      assertThat(mesh.admin(DESKTOP, "policy/status").get("epoch").asLong()).isEqualTo(1);
+      assertThat(mesh.operate(DESKTOP, "policy", "audit").out())
+          .contains("recover:", "delete ApiKey/" + key.split("\\.", -1)[1], "Revoked/sign-in");
+    });
     awaitStatus(mesh, mesh.all(), key, 401);
 
     // The old recovery code ended together with another change, which only an operator may repeat.

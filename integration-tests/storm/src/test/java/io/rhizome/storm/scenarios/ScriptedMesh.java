@@ -240,9 +240,8 @@ final class ScriptedMesh implements AutoCloseable {
   /** Waits until each node sees all nodes alive. */
   void awaitMembers() throws Exception {
     for (int i : all()) {
-      eventually(
-          () ->
-              assertThat(metric(i, "rhizome_members", "status=\"alive\"")).isEqualTo(all().size()));
+      eventually(() ->
+          assertThat(metric(i, "rhizome_members", "status=\"alive\"")).isEqualTo(all().size()));
     }
   }
 
@@ -265,12 +264,11 @@ final class ScriptedMesh implements AutoCloseable {
 
   /** Waits until exactly so many running nodes vote, each reports that count, and one leads. */
   void awaitVoters(int count) throws Exception {
-    eventually(
-        () -> {
-          List<Integer> voters = voters();
-          assertThat(voters).hasSize(count).contains(leader());
-          voters.forEach(i -> assertThat(admin(i, "policy/status").get("voters")).hasSize(count));
-        });
+    eventually(() -> {
+      List<Integer> voters = voters();
+      assertThat(voters).hasSize(count).contains(leader());
+      voters.forEach(i -> assertThat(admin(i, "policy/status").get("voters")).hasSize(count));
+    });
   }
 
   /** Returns the living nodes that have a model in a state, as one node knows them. */

@@ -50,10 +50,9 @@ final class SiteDocuments {
     for (int i : nodes) {
       for (String site : sites) {
         long version = Objects.requireNonNull(versions.get(site), site);
-        mesh.eventually(
-            () ->
-                assertThat(mesh.admin(i, "policy/status").get("version").asLong())
-                    .isGreaterThanOrEqualTo(version));
+        mesh.eventually(() ->
+            assertThat(mesh.admin(i, "policy/status").get("version").asLong())
+                .isGreaterThanOrEqualTo(version));
         assertThat(mesh.admin(i, "policy").findValuesAsText("name")).contains(site);
       }
     }

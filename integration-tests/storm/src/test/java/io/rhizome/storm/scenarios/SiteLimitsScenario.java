@@ -81,8 +81,7 @@ final class SiteLimitsScenario implements Scenario {
     mesh.kill(2);
     mesh.kill(3);
     mesh.restart(1);
-    mesh.eventually(
-        () ->
-            assertThat(mesh.metric(1, "rhizome_link_month_bytes")).isGreaterThanOrEqualTo(before));
+    mesh.eventually(() ->
+        assertThat(mesh.metric(1, "rhizome_link_month_bytes")).isGreaterThanOrEqualTo(before));
   }
 }

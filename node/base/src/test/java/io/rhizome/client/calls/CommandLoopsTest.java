@@ -19,14 +19,13 @@ class CommandLoopsTest {
     List<Thread> threads = new ArrayList<>();
 
     int status =
-        CommandLoops.run(
-            () -> {
-              callInVain(closed);
-              Thread.getAllStackTraces().keySet().stream()
-                  .filter(thread -> thread.getName().startsWith("rhizome-command"))
-                  .forEach(threads::add);
-              return 3;
-            });
+        CommandLoops.run(() -> {
+          callInVain(closed);
+          Thread.getAllStackTraces().keySet().stream()
+              .filter(thread -> thread.getName().startsWith("rhizome-command"))
+              .forEach(threads::add);
+          return 3;
+        });
 
     assertThat(status).isEqualTo(3);
     assertThat(threads).isNotEmpty();

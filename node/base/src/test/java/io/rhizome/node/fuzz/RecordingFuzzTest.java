@@ -46,13 +46,12 @@ class RecordingFuzzTest {
 
   public static boolean fuzzerTestOneInput(byte[] input) {
     Optional<float[]> samples = CONTRACT.parse(input, () -> read(input));
-    samples.ifPresent(
-        sound -> {
-          assertThat(sound.length).isBetween(1, MAX_SECONDS * RATE);
-          assertThat(IntStream.range(0, sound.length).allMatch(i -> Float.isFinite(sound[i])))
-              .as("all samples are finite")
-              .isTrue();
-        });
+    samples.ifPresent(sound -> {
+      assertThat(sound.length).isBetween(1, MAX_SECONDS * RATE);
+      assertThat(IntStream.range(0, sound.length).allMatch(i -> Float.isFinite(sound[i])))
+          .as("all samples are finite")
+          .isTrue();
+    });
     return samples.isPresent();
   }
 

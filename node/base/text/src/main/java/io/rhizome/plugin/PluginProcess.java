@@ -33,12 +33,11 @@ public final class PluginProcess implements AutoCloseable {
 
   /** Pipes have no time-outs, so another thread blocks on them. */
   private final ExecutorService pipes =
-      Executors.newSingleThreadExecutor(
-          task -> {
-            Thread thread = new Thread(task, "plug-in-pipes");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadExecutor(task -> {
+        Thread thread = new Thread(task, "plug-in-pipes");
+        thread.setDaemon(true);
+        return thread;
+      });
 
   /** Starts a command with additional environment variables. */
   public PluginProcess(List<String> command, Map<String, String> environment) throws IOException {

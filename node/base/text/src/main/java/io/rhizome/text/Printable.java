@@ -18,14 +18,13 @@ public final class Printable {
     }
     StringBuilder escaped = new StringBuilder(text.length() + 16);
     text.codePoints()
-        .forEach(
-            point -> {
-              if (isControl(point)) {
-                escaped.append(escapeOf(point));
-              } else {
-                escaped.appendCodePoint(point);
-              }
-            });
+        .forEach(point -> {
+          if (isControl(point)) {
+            escaped.append(escapeOf(point));
+          } else {
+            escaped.appendCodePoint(point);
+          }
+        });
     return escaped.toString();
   }
 

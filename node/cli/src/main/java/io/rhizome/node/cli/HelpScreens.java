@@ -61,11 +61,10 @@ final class HelpScreens {
   static String all(CommandLine root) {
     Stream<CommandLine> leaves =
         CommandTree.verbs(root).stream()
-            .flatMap(
-                command ->
-                    Stream.concat(
-                        Stream.of(command).filter(HelpScreens::runsWithoutVerb),
-                        CommandTree.verbs(command).stream()));
+            .flatMap(command ->
+                Stream.concat(
+                    Stream.of(command).filter(HelpScreens::runsWithoutVerb),
+                    CommandTree.verbs(command).stream()));
     return lines(leaves, root)
         + CommandTree.SYNONYMS.stream()
             .map(group -> String.join(" = ", group))
@@ -82,11 +81,10 @@ final class HelpScreens {
     Map<String, String> rows = new LinkedHashMap<>();
     commands
         .map(CommandLine::getCommandSpec)
-        .forEach(
-            spec ->
-                rows.put(
-                    spec.qualifiedName(" ").substring(prefix),
-                    spec.usageMessage().description()[0].split("(?<=\\.) ", 2)[0]));
+        .forEach(spec ->
+            rows.put(
+                spec.qualifiedName(" ").substring(prefix),
+                spec.usageMessage().description()[0].split("(?<=\\.) ", 2)[0]));
     int names = rows.keySet().stream().mapToInt(String::length).max().orElse(0) + 4;
     TextTable table =
         TextTable.forColumns(

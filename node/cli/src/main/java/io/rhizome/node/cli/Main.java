@@ -96,43 +96,40 @@ public final class Main implements Runnable {
     commands.setOut(out);
     commands.setErr(err);
     commands.setCaseInsensitiveEnumValuesAllowed(true);
-    commands.setParameterExceptionHandler(
-        (e, given) -> {
-          err.println(
-              "rhizome: "
-                  + unknownCommand(e)
-                      .map(word -> "unknown command '" + word + "'")
-                      .orElse(e.getMessage()));
-          printHint(e, err);
-          return CommandLine.ExitCode.USAGE;
-        });
-    commands.setExecutionStrategy(
-        parsed -> {
-          refuseUnknownCommand(parsed);
-          return new CommandLine.RunLast().execute(parsed);
-        });
+    commands.setParameterExceptionHandler((e, given) -> {
+      err.println(
+          "rhizome: "
+              + unknownCommand(e)
+                  .map(word -> "unknown command '" + word + "'")
+                  .orElse(e.getMessage()));
+      printHint(e, err);
+      return CommandLine.ExitCode.USAGE;
+    });
+    commands.setExecutionStrategy(parsed -> {
+      refuseUnknownCommand(parsed);
+      return new CommandLine.RunLast().execute(parsed);
+    });
     AtomicBoolean unreachable = new AtomicBoolean();
-    commands.setExecutionExceptionHandler(
-        (e, command, parsed) -> {
-          // A followed log has no end, and a report has one file.
-          if (e instanceof NodeChoice.SeveralNodesException several
-              && Stream.of("--follow", "--report")
-                  .noneMatch(command.getParseResult()::hasMatchedOption)) {
-            return runOnEach(several, parsed.expandedArgs(), standardOut, standardError);
-          }
-          unreachable.set(Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE);
-          if (debug) {
-            StringWriter trace = new StringWriter();
-            e.printStackTrace(new PrintWriter(trace, true));
-            trace.toString().lines().forEach(line -> err.println(line.replace("\t", "    ")));
-          }
-          List<String> problems =
-              e instanceof ConfigException config ? config.problems() : List.of(ErrorText.of(e));
-          err.println("rhizome: " + problems.get(0));
-          problems.stream().skip(1).forEach(err::println);
-          err.flush();
-          return ExitStatus.FAILED;
-        });
+    commands.setExecutionExceptionHandler((e, command, parsed) -> {
+      // A followed log has no end, and a report has one file.
+      if (e instanceof NodeChoice.SeveralNodesException several
+          && Stream.of("--follow", "--report")
+              .noneMatch(command.getParseResult()::hasMatchedOption)) {
+        return runOnEach(several, parsed.expandedArgs(), standardOut, standardError);
+      }
+      unreachable.set(Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE);
+      if (debug) {
+        StringWriter trace = new StringWriter();
+        e.printStackTrace(new PrintWriter(trace, true));
+        trace.toString().lines().forEach(line -> err.println(line.replace("\t", "    ")));
+      }
+      List<String> problems =
+          e instanceof ConfigException config ? config.problems() : List.of(ErrorText.of(e));
+      err.println("rhizome: " + problems.get(0));
+      problems.stream().skip(1).forEach(err::println);
+      err.flush();
+      return ExitStatus.FAILED;
+    });
     int status = commands.execute(args);
     if (status == ExitStatus.FAILED && !unreachable.get()) {
       List<CommandLine> invoked = commands.getParseResult().asCommandLineList();

@@ -46,13 +46,12 @@ final class Typos {
     Map<String, List<String>> lines = new LinkedHashMap<>();
     for (CommandLine noun : CommandTree.verbs(root)) {
       noun.getSubcommands()
-          .forEach(
-              (name, verb) -> {
-                lines.computeIfAbsent(name, unused -> new ArrayList<>()).add(line(verb));
-                if (name.equals("ls")) {
-                  lines.put(noun.getCommandName() + "s", List.of(line(verb)));
-                }
-              });
+          .forEach((name, verb) -> {
+            lines.computeIfAbsent(name, unused -> new ArrayList<>()).add(line(verb));
+            if (name.equals("ls")) {
+              lines.put(noun.getCommandName() + "s", List.of(line(verb)));
+            }
+          });
     }
     return lines;
   }
@@ -67,9 +66,8 @@ final class Typos {
   static Optional<String> nearestModel(CommandSpec failed) {
     Optional<String> asked =
         failed.positionalParameters().stream()
-            .filter(
-                parameter ->
-                    parameter.paramLabel().equals("MODEL") && parameter.stringValues().size() == 1)
+            .filter(parameter ->
+                parameter.paramLabel().equals("MODEL") && parameter.stringValues().size() == 1)
             .map(parameter -> parameter.stringValues().get(0))
             .findFirst();
     Optional<NodeOption> node = nodeOptions(failed).findFirst();

@@ -61,21 +61,19 @@ final class CommandRulesTest {
 
     assertThat(commands())
         .filteredOn(spec -> spec.subcommands().isEmpty())
-        .allSatisfy(
-            spec ->
-                assertThat(all)
-                    .contains("\n " + spec.qualifiedName(" ").substring("rhizome".length()) + " "));
+        .allSatisfy(spec ->
+            assertThat(all)
+                .contains("\n " + spec.qualifiedName(" ").substring("rhizome".length()) + " "));
   }
 
   @Test
   void everyCollectionIsListedAndRemovedFromWithTheSameVerbs() {
     assertThat(nouns())
         .filteredOn(noun -> !SINGULAR.contains(noun.getCommandName()))
-        .allSatisfy(
-            noun ->
-                assertThat(noun.getSubcommands())
-                    .as(noun.getCommandName())
-                    .containsKeys("ls", WITHOUT_REMOVAL.getOrDefault(noun.getCommandName(), "rm")));
+        .allSatisfy(noun ->
+            assertThat(noun.getSubcommands())
+                .as(noun.getCommandName())
+                .containsKeys("ls", WITHOUT_REMOVAL.getOrDefault(noun.getCommandName(), "rm")));
   }
 
   @Test
@@ -97,21 +95,20 @@ final class CommandRulesTest {
   @Test
   void everyCommandAndFlagIsDescribedAndSpelledAlike() {
     assertThat(commands())
-        .allSatisfy(
-            spec -> {
-              String name = spec.qualifiedName(" ");
-              assertThat(spec.name()).matches("[a-z]+(-[a-z]+)?");
-              assertThat(spec.usageMessage().description()).as(name).isNotEmpty();
-              assertThat(spec.optionsMap()).as(name).containsKeys("-h", "--help", "--debug");
-              assertThat(spec.options())
-                  .extracting(OptionSpec::longestName)
-                  .as(name)
-                  .allMatch(flag -> flag.matches("--[a-z0-9]+(-[a-z0-9]+)*"));
-              assertThat(spec.args())
-                  .filteredOn(argument -> !argument.hidden())
-                  .as(name)
-                  .allMatch(argument -> argument.description().length > 0);
-            });
+        .allSatisfy(spec -> {
+          String name = spec.qualifiedName(" ");
+          assertThat(spec.name()).matches("[a-z]+(-[a-z]+)?");
+          assertThat(spec.usageMessage().description()).as(name).isNotEmpty();
+          assertThat(spec.optionsMap()).as(name).containsKeys("-h", "--help", "--debug");
+          assertThat(spec.options())
+              .extracting(OptionSpec::longestName)
+              .as(name)
+              .allMatch(flag -> flag.matches("--[a-z0-9]+(-[a-z0-9]+)*"));
+          assertThat(spec.args())
+              .filteredOn(argument -> !argument.hidden())
+              .as(name)
+              .allMatch(argument -> argument.description().length > 0);
+        });
   }
 
   @Test
@@ -119,12 +116,11 @@ final class CommandRulesTest {
     assertThat(commands())
         .filteredOn(spec -> spec.optionsMap().containsKey("--node"))
         .isNotEmpty()
-        .allSatisfy(
-            spec ->
-                assertThat(spec.optionsMap())
-                    .as(spec.qualifiedName(" "))
-                    .containsKeys(
-                        "--ca", "--api-key", "--api-key-file", "--client-key", "--operator-key"));
+        .allSatisfy(spec ->
+            assertThat(spec.optionsMap())
+                .as(spec.qualifiedName(" "))
+                .containsKeys(
+                    "--ca", "--api-key", "--api-key-file", "--client-key", "--operator-key"));
   }
 
   @Test
@@ -141,11 +137,10 @@ final class CommandRulesTest {
     Map<String, List<String>> lines = new TreeMap<>();
     for (CommandLine noun : nouns()) {
       noun.getSubcommands()
-          .forEach(
-              (word, verb) ->
-                  lines
-                      .computeIfAbsent(word, unused -> new ArrayList<>())
-                      .add(verb.getCommandSpec().qualifiedName(" ")));
+          .forEach((word, verb) ->
+              lines
+                  .computeIfAbsent(word, unused -> new ArrayList<>())
+                  .add(verb.getCommandSpec().qualifiedName(" ")));
     }
     lines.keySet().removeAll(root.getSubcommands().keySet());
 

@@ -87,10 +87,8 @@ final class CommandsPage {
     List<ArgSpec> listed =
         arguments.stream()
             .filter(argument -> !argument.hidden() && !argument.inherited())
-            .filter(
-                argument ->
-                    !(argument instanceof OptionSpec flag
-                        && (flag.usageHelp() || flag.versionHelp())))
+            .filter(argument ->
+                !(argument instanceof OptionSpec flag && (flag.usageHelp() || flag.versionHelp())))
             .sorted(
                 Comparator.comparing(ArgSpec::isOption)
                     .thenComparing(

@@ -57,15 +57,14 @@ class EngineWordsTest {
   private static HttpServer startOllama() throws IOException {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    OLLAMA.forEach(
-        (path, body) ->
-            server.createContext(
-                path,
-                exchange -> {
-                  exchange.sendResponseHeaders(200, 0);
-                  exchange.getResponseBody().write(body.getBytes(UTF_8));
-                  exchange.close();
-                }));
+    OLLAMA.forEach((path, body) ->
+        server.createContext(
+            path,
+            exchange -> {
+              exchange.sendResponseHeaders(200, 0);
+              exchange.getResponseBody().write(body.getBytes(UTF_8));
+              exchange.close();
+            }));
     server.start();
     return server;
   }
@@ -137,9 +136,8 @@ class EngineWordsTest {
 
     await()
         .atMost(LIMIT)
-        .untilAsserted(
-            () ->
-                assertThat(http.send(chat, BodyHandlers.ofString()).body())
-                    .contains("did you mean 'smol:135m'?", "model_not_found"));
+        .untilAsserted(() ->
+            assertThat(http.send(chat, BodyHandlers.ofString()).body())
+                .contains("did you mean 'smol:135m'?", "model_not_found"));
   }
 }

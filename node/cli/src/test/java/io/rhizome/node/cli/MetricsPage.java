@@ -172,11 +172,10 @@ final class MetricsPage {
     Map<String, Set<String>> values = new TreeMap<>();
     family.getDataPoints().stream()
         .flatMap(point -> point.getLabels().stream())
-        .forEach(
-            label ->
-                values
-                    .computeIfAbsent(label.getName(), first -> new TreeSet<>())
-                    .add(label.getValue()));
+        .forEach(label ->
+            values
+                .computeIfAbsent(label.getName(), first -> new TreeSet<>())
+                .add(label.getValue()));
     return values.entrySet().stream()
         .map(label -> code(label.getKey()) + ": " + String.join(", ", label.getValue()))
         .collect(Collectors.joining("; "));

@@ -193,10 +193,9 @@ class SealedNodeTest {
   private static List<String> filesWith(List<String> secrets, Path home) throws IOException {
     try (Stream<Path> all = Files.walk(home)) {
       return all.filter(Files::isRegularFile)
-          .filter(
-              file ->
-                  secrets.stream()
-                      .anyMatch(contentOf(file.toFile(), StandardCharsets.ISO_8859_1)::contains))
+          .filter(file ->
+              secrets.stream()
+                  .anyMatch(contentOf(file.toFile(), StandardCharsets.ISO_8859_1)::contains))
           .map(file -> file.getFileName().toString())
           .toList();
     }

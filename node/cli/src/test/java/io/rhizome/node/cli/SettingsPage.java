@@ -211,10 +211,8 @@ final class SettingsPage {
         new ReferencePage("Settings", "`NodeConfig`, with the meanings in `SettingsPage`");
     page.paragraph(INTRODUCTION);
     page.table("key", "default", "meaning");
-    defaults.forEach(
-        (key, value) ->
-            page.row(
-                code(key), value.isEmpty() ? "" : code(value), MEANINGS.getOrDefault(key, "")));
+    defaults.forEach((key, value) ->
+        page.row(code(key), value.isEmpty() ? "" : code(value), MEANINGS.getOrDefault(key, "")));
     addVariables(page);
     return page;
   }

@@ -44,14 +44,13 @@ final class ThreatModelTest {
                 .formatted(PAGE, MARK, clause));
       }
     }
-    quoted.forEach(
-        (quote, source) -> {
-          if (!clauses.contains(quote)) {
-            faults.add(
-                "%s quotes \"%s\", which is no clause of %s. Copy one clause exactly, without its links, or add it to the table."
-                    .formatted(ROOT.relativize(source), quote, PAGE));
-          }
-        });
+    quoted.forEach((quote, source) -> {
+      if (!clauses.contains(quote)) {
+        faults.add(
+            "%s quotes \"%s\", which is no clause of %s. Copy one clause exactly, without its links, or add it to the table."
+                .formatted(ROOT.relativize(source), quote, PAGE));
+      }
+    });
 
     assertThat(clauses)
         .as("clauses; reword one that two parties share, so that a quote names one row")

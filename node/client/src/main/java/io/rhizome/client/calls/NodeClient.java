@@ -306,10 +306,9 @@ public final class NodeClient implements AutoCloseable {
     ShowModelRequest request =
         ShowModelRequest.newBuilder().setName(name).setVersion(newest.getVersion()).build();
     return nodes().stream()
-        .filter(
-            node ->
-                newest.getReadyOnList().contains(node.getNodeId())
-                    || newest.getStoredOnList().contains(node.getNodeId()))
+        .filter(node ->
+            newest.getReadyOnList().contains(node.getNodeId())
+                || newest.getStoredOnList().contains(node.getNodeId()))
         .sorted(Comparator.comparing(node -> !node.getSelf()))
         .limit(MAX_HOLDERS_ASKED)
         .flatMap(holder -> manifestAt(holder, request).stream())

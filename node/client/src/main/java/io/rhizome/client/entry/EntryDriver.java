@@ -51,12 +51,11 @@ public final class EntryDriver<C> implements AutoCloseable {
   private final SynchronizationContext serial =
       new SynchronizationContext((thread, e) -> log.error("the choice of an entry failed", e));
   private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread thread = new Thread(task, "rhizome-entries");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "rhizome-entries");
+        thread.setDaemon(true);
+        return thread;
+      });
   private final NodeAddress seed;
   private final Credentials credentials;
   private final EntryTransport<C> transport;
@@ -162,13 +161,12 @@ public final class EntryDriver<C> implements AutoCloseable {
 
   /** Tries a known node at a further host. The claim needs no trust: the node must prove its id. */
   public void onAnnounced(NodeId node, String host) {
-    execute(
-        () -> {
-          if (known.onAnnounced(node, host)) {
-            onEntriesChanged();
-            advance();
-          }
-        });
+    execute(() -> {
+      if (known.onAnnounced(node, host)) {
+        onEntriesChanged();
+        advance();
+      }
+    });
   }
 
   private void onEntriesChanged() {
@@ -180,25 +178,23 @@ public final class EntryDriver<C> implements AutoCloseable {
 
   private void readAddresses() {
     Set<InetAddress> now = LocalAddresses.read();
-    execute(
-        () -> {
-          if (!now.equals(addresses)) {
-            onAddresses(now);
-          }
-        });
+    execute(() -> {
+      if (!now.equals(addresses)) {
+        onAddresses(now);
+      }
+    });
   }
 
   /** A connection from an address that is gone would hang, and not fail. */
   private void onAddresses(Set<InetAddress> now) {
-    answered.forEach(
-        (entry, last) -> {
-          boolean open = probeLinks.containsKey(entry) || connections.containsKey(entry);
-          InetAddress local = last.local();
-          if (open && local != null && addresses.contains(local) && !now.contains(local)) {
-            lastFailure = "this machine has lost its address " + local.getHostAddress();
-            choice.onFailure(entry, Fault.UNREACHABLE, System.nanoTime());
-          }
-        });
+    answered.forEach((entry, last) -> {
+      boolean open = probeLinks.containsKey(entry) || connections.containsKey(entry);
+      InetAddress local = last.local();
+      if (open && local != null && addresses.contains(local) && !now.contains(local)) {
+        lastFailure = "this machine has lost its address " + local.getHostAddress();
+        choice.onFailure(entry, Fault.UNREACHABLE, System.nanoTime());
+      }
+    });
     addresses = now;
     choice.onNetworkChange(System.nanoTime());
     advance();
@@ -261,13 +257,12 @@ public final class EntryDriver<C> implements AutoCloseable {
             .setMachine(transport.machineName())
             .build(),
         result ->
-            execute(
-                () -> {
-                  if (link.equals(probeLinks.get(entry))) {
-                    onProbed(entry, wantsList, result);
-                    advance();
-                  }
-                }));
+            execute(() -> {
+              if (link.equals(probeLinks.get(entry))) {
+                onProbed(entry, wantsList, result);
+                advance();
+              }
+            }));
   }
 
   private void onProbed(Entry entry, boolean wantedList, EntryLink.Result result) {
@@ -429,14 +424,13 @@ public final class EntryDriver<C> implements AutoCloseable {
   /** Closes all connections. Open requests fail. */
   @Override
   public void close() {
-    execute(
-        () -> {
-          closed = true;
-          lastFailure = "the client is closed";
-          timer.shutdown();
-          List.copyOf(probeLinks.keySet()).forEach(this::disconnect);
-          List.copyOf(connections.keySet()).forEach(this::disconnect);
-          List.copyOf(requests).forEach(RoamingRequest::sendIfWaiting);
-        });
+    execute(() -> {
+      closed = true;
+      lastFailure = "the client is closed";
+      timer.shutdown();
+      List.copyOf(probeLinks.keySet()).forEach(this::disconnect);
+      List.copyOf(connections.keySet()).forEach(this::disconnect);
+      List.copyOf(requests).forEach(RoamingRequest::sendIfWaiting);
+    });
   }
 }

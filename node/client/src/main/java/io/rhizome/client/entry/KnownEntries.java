@@ -109,10 +109,9 @@ final class KnownEntries {
   boolean isSeedAdvertised() {
     return learned().stream()
         .map(Entry::endpoint)
-        .anyMatch(
-            endpoint ->
-                endpoint.port() == seed.endpoint().port()
-                    && isLoopback(endpoint) == isLoopback(seed.endpoint()));
+        .anyMatch(endpoint ->
+            endpoint.port() == seed.endpoint().port()
+                && isLoopback(endpoint) == isLoopback(seed.endpoint()));
   }
 
   String site(Entry entry) {

@@ -71,41 +71,38 @@ final class RoamingCall<Q, R> extends ClientCall<Q, R>
 
   @Override
   public void request(int count) {
-    driver.execute(
-        () -> {
-          requested = (int) Math.min(Integer.MAX_VALUE, (long) requested + count);
-          ClientCall<Q, R> call = sent;
-          if (call != null) {
-            call.request(count);
-          }
-        });
+    driver.execute(() -> {
+      requested = (int) Math.min(Integer.MAX_VALUE, (long) requested + count);
+      ClientCall<Q, R> call = sent;
+      if (call != null) {
+        call.request(count);
+      }
+    });
   }
 
   @Override
   public void sendMessage(Q message) {
-    driver.execute(
-        () -> {
-          ClientCall<Q, R> call = sent;
-          if (call == null) {
-            messages.add(message);
-          } else {
-            call.sendMessage(message);
-          }
-        });
+    driver.execute(() -> {
+      ClientCall<Q, R> call = sent;
+      if (call == null) {
+        messages.add(message);
+      } else {
+        call.sendMessage(message);
+      }
+    });
   }
 
   @Override
   public void halfClose() {
-    driver.execute(
-        () -> {
-          halfClosed = true;
-          ClientCall<Q, R> call = sent;
-          if (call != null) {
-            call.halfClose();
-          } else if (isBuffered()) {
-            begin();
-          }
-        });
+    driver.execute(() -> {
+      halfClosed = true;
+      ClientCall<Q, R> call = sent;
+      if (call != null) {
+        call.halfClose();
+      } else if (isBuffered()) {
+        begin();
+      }
+    });
   }
 
   @Override
@@ -129,11 +126,10 @@ final class RoamingCall<Q, R> extends ClientCall<Q, R>
     } finally {
       context.detach(previous);
     }
-    attempt.cancelWith(
-        () -> {
-          sent = null;
-          call.cancel("the request has ended here", null);
-        });
+    attempt.cancelWith(() -> {
+      sent = null;
+      call.cancel("the request has ended here", null);
+    });
     Metadata copy = new Metadata();
     copy.merge(headers);
     call.start(new AttemptListener(call, attempt), copy);

@@ -99,11 +99,10 @@ public final class RoamingRequest<C> {
   /** Starts a request, and returns the action that cancels it. */
   public static <C> Runnable start(EntryDriver<C> driver, Exchange<C> exchange) {
     RoamingRequest<C> request = new RoamingRequest<>(driver, exchange);
-    driver.execute(
-        () -> {
-          driver.add(request);
-          request.sendIfWaiting();
-        });
+    driver.execute(() -> {
+      driver.add(request);
+      request.sendIfWaiting();
+    });
     return () -> driver.execute(request::end);
   }
 
@@ -128,24 +127,23 @@ public final class RoamingRequest<C> {
 
     /** Reports the beginning of an answer. Runs {@code deliver} if the client is to get it. */
     public void onAnswer(Verdict verdict, Runnable deliver) {
-      ifCurrent(
-          () -> {
-            driver.onHeard(entry);
-            long nowNanos = System.nanoTime();
-            if (verdict == Verdict.BUSY && nowNanos - busyUntilNanos < 0) {
-              notBeforeNanos = nowNanos + BUSY_PAUSE_NANOS;
-              sendAgain();
-            } else if (movesOn(entry, verdict)) {
-              sendAgain();
-            } else if (verdict == Verdict.UNKNOWN_JOB && !unaskedSites().isEmpty()) {
-              fail(
-                  Failure.UNAVAILABLE,
-                  "no site that answers has this job, and these do not answer: " + unaskedSites());
-            } else {
-              answering = true;
-              deliver.run();
-            }
-          });
+      ifCurrent(() -> {
+        driver.onHeard(entry);
+        long nowNanos = System.nanoTime();
+        if (verdict == Verdict.BUSY && nowNanos - busyUntilNanos < 0) {
+          notBeforeNanos = nowNanos + BUSY_PAUSE_NANOS;
+          sendAgain();
+        } else if (movesOn(entry, verdict)) {
+          sendAgain();
+        } else if (verdict == Verdict.UNKNOWN_JOB && !unaskedSites().isEmpty()) {
+          fail(
+              Failure.UNAVAILABLE,
+              "no site that answers has this job, and these do not answer: " + unaskedSites());
+        } else {
+          answering = true;
+          deliver.run();
+        }
+      });
     }
 
     /** Reports more bytes of the answer. */
@@ -155,20 +153,18 @@ public final class RoamingRequest<C> {
 
     /** Reports that the whole answer was delivered. */
     public void onComplete() {
-      ifCurrent(
-          () -> {
-            cancel = () -> {};
-            end();
-          });
+      ifCurrent(() -> {
+        cancel = () -> {};
+        end();
+      });
     }
 
     /** Reports that no connection could be made, so the request has reached no node. */
     public void onUnsent(String reason) {
-      ifCurrent(
-          () -> {
-            driver.onUnreachable(entry, reason);
-            onLost(false, reason);
-          });
+      ifCurrent(() -> {
+        driver.onUnreachable(entry, reason);
+        onLost(false, reason);
+      });
     }
 
     /** Reports that the connection broke. */
@@ -177,12 +173,11 @@ public final class RoamingRequest<C> {
     }
 
     private void ifCurrent(Runnable task) {
-      driver.execute(
-          () -> {
-            if (this.equals(attempt)) {
-              task.run();
-            }
-          });
+      driver.execute(() -> {
+        if (this.equals(attempt)) {
+          task.run();
+        }
+      });
     }
 
     private void onLost(boolean sent, String reason) {
@@ -238,11 +233,9 @@ public final class RoamingRequest<C> {
     avoided.add(driver.site(refused));
     return driver
         .best((entry, site) -> !avoided.contains(site))
-        .or(
-            () ->
-                driver.best(
-                    (entry, site) ->
-                        !driver.isSameNode(entry, refused) && !sitesWithoutJob.contains(site)))
+        .or(() ->
+            driver.best((entry, site) ->
+                !driver.isSameNode(entry, refused) && !sitesWithoutJob.contains(site)))
         .or(() -> any);
   }
 

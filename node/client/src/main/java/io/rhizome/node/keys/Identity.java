@@ -95,10 +95,9 @@ public final class Identity {
     try {
       byte[] der =
           Pem.find(KEY, text)
-              .orElseThrow(
-                  () ->
-                      new ConfigException(
-                          origin + ": no PKCS#8 PEM block 'PRIVATE KEY' of an EC P-256 key in it"));
+              .orElseThrow(() ->
+                  new ConfigException(
+                      origin + ": no PKCS#8 PEM block 'PRIVATE KEY' of an EC P-256 key in it"));
       PrivateKey key = KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(der));
       if (!(key instanceof ECPrivateKey ec) || ec.getParams().getOrder().bitLength() != P256_BITS) {
         throw new ConfigException(origin + ": not an EC P-256 key");

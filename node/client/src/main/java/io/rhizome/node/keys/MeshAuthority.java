@@ -170,10 +170,8 @@ public final class MeshAuthority {
    */
   public Optional<MeshAuthority> withChain(String text) {
     return AuthorityChain.read(text, key)
-        .map(
-            chain ->
-                new MeshAuthority(
-                    Identity.parse(CHAIN_FILE, keyFileText(key, chain)), chain.root()));
+        .map(chain ->
+            new MeshAuthority(Identity.parse(CHAIN_FILE, keyFileText(key, chain)), chain.root()));
   }
 
   /**

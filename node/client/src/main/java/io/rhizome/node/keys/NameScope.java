@@ -71,11 +71,10 @@ public final class NameScope {
       scope =
           scope.with(
               canonical(text)
-                  .orElseThrow(
-                      () ->
-                          new ConfigException(
-                              "'%s' is not a host, domain or address range; write them as in example.org,203.0.113.7,203.0.113.0/24"
-                                  .formatted(text))));
+                  .orElseThrow(() ->
+                      new ConfigException(
+                          "'%s' is not a host, domain or address range; write them as in example.org,203.0.113.7,203.0.113.0/24"
+                              .formatted(text))));
     }
     if (scope.named().size() > MAX_NAMED) {
       throw new ConfigException(

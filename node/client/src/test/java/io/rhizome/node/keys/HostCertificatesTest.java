@@ -61,9 +61,8 @@ class HostCertificatesTest {
       assertThat(names(farAhead)).containsExactly(HostNames.stableName(NODE.nodeId()));
     }
     assertThat(hostCertificates.first())
-        .allMatch(
-            hostCertificate ->
-                hostCertificate.getNotAfter().toInstant().isBefore(NOW.plus(Duration.ofDays(90))));
+        .allMatch(hostCertificate ->
+            hostCertificate.getNotAfter().toInstant().isBefore(NOW.plus(Duration.ofDays(90))));
     assertThatThrownBy(() -> hostCertificates.release(NODE, NODE.nodeId(), LATER))
         .hasMessageContaining("sealed for other nodes");
   }

@@ -126,9 +126,8 @@ final class ClusterWiring {
     }
     if (seal.hasKey()) {
       NodeSealing.keysOutside(config)
-          .forEach(
-              file ->
-                  log.warn("{} is not sealed, because it lies outside the node's directory", file));
+          .forEach(file ->
+              log.warn("{} is not sealed, because it lies outside the node's directory", file));
     }
     identity = Identity.loadOrCreate(config.data().resolve("identity/node.key"), seal);
     state = NodeFiles.open(config.data(), seal);

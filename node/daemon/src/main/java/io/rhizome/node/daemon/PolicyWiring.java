@@ -459,13 +459,12 @@ final class PolicyWiring {
         () ->
             Stream.of(
                     refused.problem(),
-                    quorum.lostLog(
-                        () ->
-                            cluster.members.all().stream()
-                                .filter(member -> member.id().equals(cluster.id))
-                                .map(KnownMember::name)
-                                .findFirst()
-                                .orElse(cluster.id.shortName())),
+                    quorum.lostLog(() ->
+                        cluster.members.all().stream()
+                            .filter(member -> member.id().equals(cluster.id))
+                            .map(KnownMember::name)
+                            .findFirst()
+                            .orElse(cluster.id.shortName())),
                     ProtectionAdvice.of(store))
                 .flatMap(Optional::stream)
                 .toList());

@@ -33,11 +33,10 @@ record RequestsForPlacement(Serving serving) implements LocalRequests {
     serving
         .counters()
         .models()
-        .forEach(
-            (model, ran) ->
-                action.accept(
-                    new VersionKey(model.model(), model.version()),
-                    new Totals(ran.succeeded(), ran.costNanos())));
+        .forEach((model, ran) ->
+            action.accept(
+                new VersionKey(model.model(), model.version()),
+                new Totals(ran.succeeded(), ran.costNanos())));
   }
 
   @Override

@@ -256,19 +256,18 @@ final class ServingWiring {
                     cluster.advertisement::setModels,
                     admission::requestsWait,
                     cluster.runtime)));
-    models.setRelayPaths(
-        (peer, model) -> {
-          MembershipView view = cluster.membership.get();
-          RelayRule rule = relayRules.apply(model);
-          Predicate<NodeId> mayRelay = relay -> view.member(relay).map(rule::check).isEmpty();
-          RelayPath relayPath =
-              cluster
-                  .channels
-                  .paths()
-                  .relayPaths()
-                  .choose(cluster.runtime.nanos(), view, peer, mayRelay);
-          return relayPath == null ? List.of() : relayPath.relays();
-        });
+    models.setRelayPaths((peer, model) -> {
+      MembershipView view = cluster.membership.get();
+      RelayRule rule = relayRules.apply(model);
+      Predicate<NodeId> mayRelay = relay -> view.member(relay).map(rule::check).isEmpty();
+      RelayPath relayPath =
+          cluster
+              .channels
+              .paths()
+              .relayPaths()
+              .choose(cluster.runtime.nanos(), view, peer, mayRelay);
+      return relayPath == null ? List.of() : relayPath.relays();
+    });
     models.reportSlowedVersions(
         value -> cluster.advertisement.setMeasured(SlowedVersions.LABEL, value));
     return new LocalModels(executor, admission, source, models);

@@ -34,11 +34,10 @@ class SourceSizeTest {
     }
 
     assertThat(files.keySet()).containsAll(LARGER_PACKAGES.keySet());
-    files.forEach(
-        (folder, count) ->
-            assertThat(count)
-                .as("files in %s; move one subject to a package of its own", folder)
-                .isLessThanOrEqualTo(LARGER_PACKAGES.getOrDefault(folder, MAX_PACKAGE_FILES)));
+    files.forEach((folder, count) ->
+        assertThat(count)
+            .as("files in %s; move one subject to a package of its own", folder)
+            .isLessThanOrEqualTo(LARGER_PACKAGES.getOrDefault(folder, MAX_PACKAGE_FILES)));
   }
 
   @Test

@@ -160,18 +160,17 @@ final class AttachedEngine {
     var unused =
         inspector
             .inspect(thorough)
-            .thenAccept(
-                found -> {
-                  if (found.equals(EngineReport.PORT_CLOSED)) {
-                    queues.values().forEach(EngineQueue::onPortClosed);
-                  }
-                  if (applyReport(found)) {
-                    onChange.run();
-                  }
-                  if (hasAbandonedRequests()) {
-                    giveUpWaiting(Set.copyOf(queues.keySet()), servedElsewhere);
-                  }
-                });
+            .thenAccept(found -> {
+              if (found.equals(EngineReport.PORT_CLOSED)) {
+                queues.values().forEach(EngineQueue::onPortClosed);
+              }
+              if (applyReport(found)) {
+                onChange.run();
+              }
+              if (hasAbandonedRequests()) {
+                giveUpWaiting(Set.copyOf(queues.keySet()), servedElsewhere);
+              }
+            });
   }
 
   /** Sets whether an Ollama is to unload the offered models, once, when its requests have ended. */
@@ -188,12 +187,11 @@ final class AttachedEngine {
     if (report.kind() == EngineKind.OLLAMA) {
       known
           .listed()
-          .forEach(
-              (name, model) -> {
-                if (settings.offers(name) && forecaster.isLoaded(model)) {
-                  unload(model);
-                }
-              });
+          .forEach((name, model) -> {
+            if (settings.offers(name) && forecaster.isLoaded(model)) {
+              unload(model);
+            }
+          });
     }
   }
 
@@ -207,15 +205,14 @@ final class AttachedEngine {
             .toString();
     var unused =
         http.post(settings.address(), settings.key(), "/api/generate", body, TEST_TIME)
-            .thenAccept(
-                page -> {
-                  if (page.status() != 200) {
-                    log.warn(
-                        "{} has not unloaded {}; run `ollama stop` for it",
-                        settings.address(),
-                        model.ownName());
-                  }
-                });
+            .thenAccept(page -> {
+              if (page.status() != 200) {
+                log.warn(
+                    "{} has not unloaded {}; run `ollama stop` for it",
+                    settings.address(),
+                    model.ownName());
+              }
+            });
   }
 
   /** True if {@link #tick} is needed a few times a second. */
@@ -257,9 +254,8 @@ final class AttachedEngine {
     Duration limit = model.loaded() ? TEST_TIME : Duration.ofNanos(ProgressWatch.LOAD_NANOS);
     // An error is an answer too, unless it says that the queue is full.
     return http.post(settings.address(), settings.key(), path, body.toString(), limit)
-        .thenApply(
-            page ->
-                page.state() == EngineState.READY && page.status() != 429 && page.status() != 503);
+        .thenApply(page ->
+            page.state() == EngineState.READY && page.status() != 429 && page.status() != 503);
   }
 
   private synchronized boolean applyStuck(Set<String> found) {

@@ -75,10 +75,9 @@ final class EngineAdvertiser {
     List<EngineModelInfo> all = new ArrayList<>();
     for (Residency held : advertised) {
       offers.of(held.model()).stream()
-          .flatMap(
-              offer ->
-                  Stream.ofNullable(
-                      offer.engine().known().report().details().get(offer.model().ownName())))
+          .flatMap(offer ->
+              Stream.ofNullable(
+                  offer.engine().known().report().details().get(offer.model().ownName())))
           .min(Comparator.comparing(info -> !info.getLoaded()))
           .ifPresent(info -> all.add(info.toBuilder().setModel(held.model()).build()));
     }
@@ -99,17 +98,16 @@ final class EngineAdvertiser {
       AttachedEngine.Known known = engine.known();
       known
           .listed()
-          .forEach(
-              (name, listed) -> {
-                EngineModel served = known.models().get(name);
-                Residency held =
-                    served == null
-                        ? EngineResidency.asAway(residency(engine, name, listed, members))
-                        : residency(engine, name, served, members);
-                if (hidden(engine, held, members).isEmpty()) {
-                  offered.merge(name, held, EngineAdvertiser::readierOne);
-                }
-              });
+          .forEach((name, listed) -> {
+            EngineModel served = known.models().get(name);
+            Residency held =
+                served == null
+                    ? EngineResidency.asAway(residency(engine, name, listed, members))
+                    : residency(engine, name, served, members);
+            if (hidden(engine, held, members).isEmpty()) {
+              offered.merge(name, held, EngineAdvertiser::readierOne);
+            }
+          });
     }
     List<Residency> now =
         offered.values().stream()

@@ -137,20 +137,18 @@ final class EngineAttempts implements StreamHandle {
 
   @Override
   public void request(int chunks) {
-    context.execute(
-        () -> {
-          allowed += chunks;
-          current.request(chunks);
-        });
+    context.execute(() -> {
+      allowed += chunks;
+      current.request(chunks);
+    });
   }
 
   @Override
   public void cancel() {
-    context.execute(
-        () -> {
-          cancelled = true;
-          current.cancel();
-        });
+    context.execute(() -> {
+      cancelled = true;
+      current.cancel();
+    });
   }
 
   /** Passes on the answer of one engine, or lets the next one try. */
@@ -184,21 +182,20 @@ final class EngineAttempts implements StreamHandle {
 
     @Override
     public void onFailed(ServingError given) {
-      context.execute(
-          () -> {
-            ServingError failure = ContextErrors.withCode(request, given);
-            if (failure.reasons().contains(Reason.ENGINE_DECLINED)) {
-              declining.add(offer);
-            }
-            failed = failed == null ? failure : failed.or(failure);
-            if (answering || cancelled) {
-              listener.onFailed(failure);
-            } else if (offers.hasNext()) {
-              next();
-            } else {
-              endRound(failed);
-            }
-          });
+      context.execute(() -> {
+        ServingError failure = ContextErrors.withCode(request, given);
+        if (failure.reasons().contains(Reason.ENGINE_DECLINED)) {
+          declining.add(offer);
+        }
+        failed = failed == null ? failure : failed.or(failure);
+        if (answering || cancelled) {
+          listener.onFailed(failure);
+        } else if (offers.hasNext()) {
+          next();
+        } else {
+          endRound(failed);
+        }
+      });
     }
   }
 }

@@ -122,15 +122,14 @@ public final class EngineFile {
   private static byte[] encode(Content content) throws IOException {
     Map<Boolean, List<Entry>> entries =
         content.engines().stream()
-            .map(
-                engine ->
-                    new Entry(
-                        engine.address().toString(),
-                        engine.names(),
-                        engine.site(),
-                        engine.key(),
-                        engine.scope().only(),
-                        engine.scope().paths()))
+            .map(engine ->
+                new Entry(
+                    engine.address().toString(),
+                    engine.names(),
+                    engine.site(),
+                    engine.key(),
+                    engine.scope().only(),
+                    engine.scope().paths()))
             .collect(
                 Collectors.partitioningBy(
                     entry -> EngineAddress.parse(entry.url()).host().contains("_")));

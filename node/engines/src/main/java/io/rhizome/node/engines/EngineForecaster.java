@@ -154,12 +154,11 @@ final class EngineForecaster {
     long reloadNanos = 0;
     boolean interrupts = false;
     if (!loaded) {
-      models.forEach(
-          (name, other) -> {
-            if (other.running > 0) {
-              memory.onUsed(now, name);
-            }
-          });
+      models.forEach((name, other) -> {
+        if (other.running > 0) {
+          memory.onUsed(now, name);
+        }
+      });
       for (String name : memory.displacedBy(now, sizeOf(model.ownName()), capacityBytes)) {
         long nanos = expected(name).loadNanos();
         reloadNanos = Math.max(reloadNanos, nanos > 0 ? nanos : Forecast.ASSUMED_LOAD_NANOS);
@@ -276,13 +275,12 @@ final class EngineForecaster {
         alone = number == requests;
       }
       if (succeeds && alone && stats != null) {
-        stats.whenStreamEnded(
-            ended -> {
-              // The counts of a continued response include the tokens of another engine.
-              if (ended.chunks() >= fewestChunks && !ended.isContinued()) {
-                addSample(ended, nowNanos);
-              }
-            });
+        stats.whenStreamEnded(ended -> {
+          // The counts of a continued response include the tokens of another engine.
+          if (ended.chunks() >= fewestChunks && !ended.isContinued()) {
+            addSample(ended, nowNanos);
+          }
+        });
       }
     }
 

@@ -64,9 +64,8 @@ final class EngineOffers {
       compared.add(new Offer(offer.engine(), offer.model(), offer.load(), correction));
     }
     compared.sort(
-        Comparator.comparingDouble(
-            offer ->
-                offer.correctionNanos() + offer.load().queueNanos() + offer.load().serviceNanos()));
+        Comparator.comparingDouble(offer ->
+            offer.correctionNanos() + offer.load().queueNanos() + offer.load().serviceNanos()));
     return compared;
   }
 

@@ -284,9 +284,8 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
   public List<AttachedOllama> ollamas() {
     return store.engines().stream()
         .filter(engine -> engine.known().report().kind() == EngineKind.OLLAMA)
-        .map(
-            engine ->
-                new AttachedOllama(engine, http, advertiser.isLocal(engine), () -> tick(engine)))
+        .map(engine ->
+            new AttachedOllama(engine, http, advertiser.isLocal(engine), () -> tick(engine)))
         .toList();
   }
 

@@ -71,10 +71,9 @@ public final class EngineSearch {
         paused.remove(port);
       }
     }
-    answers.forEach(
-        (port, answer) ->
-            paused.compute(
-                port, (same, last) -> isEngineList(answer.join()) ? null : pauseAfter(last)));
+    answers.forEach((port, answer) ->
+        paused.compute(
+            port, (same, last) -> isEngineList(answer.join()) ? null : pauseAfter(last)));
     return answers.keySet().stream().filter(port -> !paused.containsKey(port)).toList();
   }
 

@@ -55,12 +55,11 @@ final class EngineSpeedFile {
     Map<String, EngineForecaster.Learned> all = new LinkedHashMap<>();
     engines.forEach((address, learned) -> all.put(address.toString(), learned));
     all.values().removeIf(EngineForecaster.Learned.NOTHING::equals);
-    saved.forEach(
-        (address, learned) -> {
-          if (all.size() < MAX_ENGINES) {
-            all.putIfAbsent(address, learned);
-          }
-        });
+    saved.forEach((address, learned) -> {
+      if (all.size() < MAX_ENGINES) {
+        all.putIfAbsent(address, learned);
+      }
+    });
     if (!all.equals(saved)) {
       saved = all;
       file.writeEventually(new Content(all));

@@ -39,19 +39,18 @@ final class EngineStatuses {
     engine
         .known()
         .models()
-        .forEach(
-            (name, model) ->
-                models.add(
-                    new EngineStatus.Model(
-                        name,
-                        model,
-                        advertiser.hidden(
-                            engine, advertiser.residency(engine, name, model, members), members),
-                        engine.settings.offers(name)
-                            ? weights.fault(new EngineWeights.Own(name, engine, model)).orElse("")
-                            : "",
-                        engine.forecaster.tokensPerSecond(model),
-                        ModelFootprint.of(report.details().get(model.ownName())))));
+        .forEach((name, model) ->
+            models.add(
+                new EngineStatus.Model(
+                    name,
+                    model,
+                    advertiser.hidden(
+                        engine, advertiser.residency(engine, name, model, members), members),
+                    engine.settings.offers(name)
+                        ? weights.fault(new EngineWeights.Own(name, engine, model)).orElse("")
+                        : "",
+                    engine.forecaster.tokensPerSecond(model),
+                    ModelFootprint.of(report.details().get(model.ownName())))));
     return new EngineStatus(
         engine.settings.address().toString(),
         report.kind() == null ? "" : report.kind().toString(),

@@ -99,9 +99,8 @@ final class EngineStore {
       manualPorts.addAll(ports);
     }
     return ports.stream()
-        .filter(
-            port ->
-                !manualPorts.contains(port) && addressesAt(port).noneMatch(hosts::isOnThisMachine))
+        .filter(port ->
+            !manualPorts.contains(port) && addressesAt(port).noneMatch(hosts::isOnThisMachine))
         .toList();
   }
 
@@ -153,9 +152,8 @@ final class EngineStore {
     }
     List<AttachedEngine> next =
         wanted.stream()
-            .filter(
-                engine ->
-                    !found.contains(engine) || !ports.contains(engine.settings.address().port()))
+            .filter(engine ->
+                !found.contains(engine) || !ports.contains(engine.settings.address().port()))
             .toList();
     write(next, ports, preferred);
     manualPorts.addAll(ports);

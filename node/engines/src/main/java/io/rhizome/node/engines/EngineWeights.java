@@ -113,13 +113,12 @@ final class EngineWeights {
   void start() {
     ports
         .decisions()
-        .onChange(
-            decision -> {
-              if (decision.key().kind() == Decision.Kind.WEIGHTS) {
-                decided.remove(decision.key().model());
-                markStale();
-              }
-            });
+        .onChange(decision -> {
+          if (decision.key().kind() == Decision.Kind.WEIGHTS) {
+            decided.remove(decision.key().model());
+            markStale();
+          }
+        });
   }
 
   private void markStale() {
@@ -192,20 +191,18 @@ final class EngineWeights {
   List<Own> own(String name) {
     return store.engines().stream()
         .filter(engine -> engine.settings.offers(name))
-        .flatMap(
-            engine ->
-                Stream.ofNullable(engine.known().listed().get(name))
-                    .map(model -> new Own(name, engine, model)))
+        .flatMap(engine ->
+            Stream.ofNullable(engine.known().listed().get(name))
+                .map(model -> new Own(name, engine, model)))
         .toList();
   }
 
   private WeightsKeeper.Holders holders(String name) {
     return new WeightsKeeper.Holders(
         own(name).stream()
-            .map(
-                own ->
-                    new WeightsKeeper.Listed(
-                        own.url(), own.model().origin(), own.isNamed() || own.takesTensors()))
+            .map(own ->
+                new WeightsKeeper.Listed(
+                    own.url(), own.model().origin(), own.isNamed() || own.takesTensors()))
             .toList(),
         peers(name).origins());
   }
@@ -284,12 +281,11 @@ final class EngineWeights {
     Optional<VectorFingerprint> before = vectors(own);
     return probesOf(own.engine())
         .probe(own.model())
-        .whenComplete(
-            (result, never) -> {
-              if (!before.equals(vectors(own))) {
-                markStale();
-              }
-            });
+        .whenComplete((result, never) -> {
+          if (!before.equals(vectors(own))) {
+            markStale();
+          }
+        });
   }
 
   Optional<VectorFingerprint> vectors(Own own) {
@@ -397,13 +393,12 @@ final class EngineWeights {
     ModelOrigin origin =
         keeper
             .heldWeights(held.model())
-            .map(
-                weights ->
-                    all.stream()
-                        .map(own -> own.model().origin())
-                        .filter(each -> weights.equals(each.weights()))
-                        .findFirst()
-                        .orElse(ModelOrigin.of(weights)))
+            .map(weights ->
+                all.stream()
+                    .map(own -> own.model().origin())
+                    .filter(each -> weights.equals(each.weights()))
+                    .findFirst()
+                    .orElse(ModelOrigin.of(weights)))
             .orElse(EngineResidency.origin(held));
     return served.isEmpty()
         ? EngineResidency.withWeights(held, origin)

@@ -134,23 +134,21 @@ final class WeightsGate {
     }
     CompletableFuture<VectorProbes.Result> probe = weights.probe(own);
     var unused =
-        probe.thenAccept(
-            result -> {
-              if (mayEmbed(own, result)) {
-                List<Offer> fit = new ArrayList<>(List.of(offers.get(0)));
-                rest.stream().filter(other -> isBackup(own(other))).forEach(fit::add);
-                weights.onAnswer(own);
-                boolean unrecorded =
-                    result.vectors() == null
-                        && !result.lasting()
-                        && weights.of(name).vectors().isEmpty();
-                call.set(
-                    send.apply(
-                        fit, unrecorded ? new HeldResponse(own, call) : namingVectors(result)));
-              } else {
-                compare(rest, call);
-              }
-            });
+        probe.thenAccept(result -> {
+          if (mayEmbed(own, result)) {
+            List<Offer> fit = new ArrayList<>(List.of(offers.get(0)));
+            rest.stream().filter(other -> isBackup(own(other))).forEach(fit::add);
+            weights.onAnswer(own);
+            boolean unrecorded =
+                result.vectors() == null
+                    && !result.lasting()
+                    && weights.of(name).vectors().isEmpty();
+            call.set(
+                send.apply(fit, unrecorded ? new HeldResponse(own, call) : namingVectors(result)));
+          } else {
+            compare(rest, call);
+          }
+        });
   }
 
   private boolean mayBeProbed(Own own) {
@@ -279,13 +277,12 @@ final class WeightsGate {
 
     private void pass(Runnable event) {
       passed =
-          passed.thenApply(
-              open -> {
-                if (open) {
-                  event.run();
-                }
-                return open;
-              });
+          passed.thenApply(open -> {
+            if (open) {
+              event.run();
+            }
+            return open;
+          });
     }
   }
 

@@ -30,12 +30,11 @@ final class WeightsProblems {
   /** Returns a problem for each of these names that keeps an engine of this node apart. */
   List<Problem> of(List<Residency> advertised) {
     return advertised.stream()
-        .flatMap(
-            held ->
-                weights.own(held.model()).stream()
-                    .filter(Own::isServed)
-                    .flatMap(own -> fault(own).map(fault -> problem(own, fault)).stream())
-                    .limit(1))
+        .flatMap(held ->
+            weights.own(held.model()).stream()
+                .filter(Own::isServed)
+                .flatMap(own -> fault(own).map(fault -> problem(own, fault)).stream())
+                .limit(1))
         .toList();
   }
 

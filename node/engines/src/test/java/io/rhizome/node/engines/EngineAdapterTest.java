@@ -73,16 +73,15 @@ class EngineAdapterTest {
     Engine(String owner) throws IOException {
       String list = json("{'data':[{'id':'m','owned_by':'" + owner + "','max_model_len':4096}]}");
       server =
-          new ScriptedServer(
-              (out, self) -> {
-                String request = self.requests.remove();
-                if (request.startsWith("GET") && !request.contains("/responses")) {
-                  write(out, answer("200 OK", list));
-                } else {
-                  received = request;
-                  write(out, answer);
-                }
-              });
+          new ScriptedServer((out, self) -> {
+            String request = self.requests.remove();
+            if (request.startsWith("GET") && !request.contains("/responses")) {
+              write(out, answer("200 OK", list));
+            } else {
+              received = request;
+              write(out, answer);
+            }
+          });
       open.add(server);
     }
 

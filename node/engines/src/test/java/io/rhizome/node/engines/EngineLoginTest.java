@@ -42,14 +42,13 @@ class EngineLoginTest {
           .isEqualTo(EngineState.READY);
       assertThat(node.list().toString()).contains(url).doesNotContain("hunter");
       for (String wrong : List.of("hunter", "hunter/2", "hunter 2", "hunter#")) {
-        assertThatThrownBy(
-                () ->
-                    node.attach(
-                        url.replace("//", "//crew:" + wrong + "@"),
-                        Map.of(),
-                        "",
-                        "",
-                        EngineScope.DEFAULT))
+        assertThatThrownBy(() ->
+                node.attach(
+                    url.replace("//", "//crew:" + wrong + "@"),
+                    Map.of(),
+                    "",
+                    "",
+                    EngineScope.DEFAULT))
             .isInstanceOf(EngineException.class)
             .hasMessageContaining("PASSWORD")
             .hasMessageNotContaining("hunter");

@@ -207,11 +207,10 @@ class EngineRegistryTest {
 
     assertThat(calls).hasValue(2);
     await()
-        .until(
-            () -> {
-              engines.tick();
-              return !engines.isBusy();
-            });
+        .until(() -> {
+          engines.tick();
+          return !engines.isBusy();
+        });
   }
 
   @Test
@@ -234,12 +233,11 @@ class EngineRegistryTest {
   /** An engine that answers each request for its model with {@code name}. */
   private ScriptedServer engine(String name) throws IOException {
     ScriptedServer server =
-        new ScriptedServer(
-            (out, self) -> {
-              self.requests.remove(self.current());
-              boolean listing = self.current().startsWith("GET /v1/models");
-              write(out, answer("200 OK", listing ? list : name));
-            });
+        new ScriptedServer((out, self) -> {
+          self.requests.remove(self.current());
+          boolean listing = self.current().startsWith("GET /v1/models");
+          write(out, answer("200 OK", listing ? list : name));
+        });
     open.add(server);
     return server;
   }
@@ -290,22 +288,21 @@ class EngineRegistryTest {
         "{\"models\":[{\"model\":\"llama3.2:3b\",\"digest\":\"%s\"%s}]}"
             .formatted(String.valueOf(digit).repeat(64), moreOfTag);
     ScriptedServer server =
-        new ScriptedServer(
-            (out, self) -> {
-              String request = self.current();
-              if (request.startsWith("GET /v1/models")) {
-                write(
-                    out,
-                    answer(
-                        "200 OK",
-                        "{\"data\":[{\"id\":\"llama3.2:3b\",\"created\":%d}]}".formatted(created)));
-              } else if (request.contains(" /api/") && !request.contains("/api/generate")) {
-                write(out, answer("200 OK", tags));
-              } else {
-                await().forever().until(() -> !hangs.get());
-                write(out, answer("200 OK", "weights " + digit));
-              }
-            });
+        new ScriptedServer((out, self) -> {
+          String request = self.current();
+          if (request.startsWith("GET /v1/models")) {
+            write(
+                out,
+                answer(
+                    "200 OK",
+                    "{\"data\":[{\"id\":\"llama3.2:3b\",\"created\":%d}]}".formatted(created)));
+          } else if (request.contains(" /api/") && !request.contains("/api/generate")) {
+            write(out, answer("200 OK", tags));
+          } else {
+            await().forever().until(() -> !hangs.get());
+            write(out, answer("200 OK", "weights " + digit));
+          }
+        });
     open.add(server);
     return server;
   }
@@ -479,10 +476,9 @@ class EngineRegistryTest {
     assertThat(ask(engines, "/v1/summarize", FakeRequester.ANONYMOUS, "hi"))
         .isEqualTo("chunk open");
     assertThat(engines().list()).extracting(EngineStatus::scope).contains(scope);
-    assertThatThrownBy(
-            () ->
-                engines.attach(
-                    url, Map.of(), "", "", new EngineScope(List.of(), List.of("/v1/../api/pull"))))
+    assertThatThrownBy(() ->
+            engines.attach(
+                url, Map.of(), "", "", new EngineScope(List.of(), List.of("/v1/../api/pull"))))
         .hasMessageStartingWith("'/v1/../api/pull' cannot be allowed");
   }
 
@@ -501,9 +497,8 @@ class EngineRegistryTest {
 
     assertThat(engines.models()).extracting(Residency::model).containsExactly("mine", "qwen3-8b");
     assertThat(ask(engines, "hi")).startsWith("UNAVAILABLE");
-    assertThatThrownBy(
-            () ->
-                engines.attach(url, Map.of(), "", "", new EngineScope(List.of("qwen"), List.of())))
+    assertThatThrownBy(() ->
+            engines.attach(url, Map.of(), "", "", new EngineScope(List.of("qwen"), List.of())))
         .hasMessage("--only: the engine has no model 'qwen'; it has: a-b, llama3.2-3b, qwen3-8b");
   }
 
@@ -720,14 +715,13 @@ class EngineRegistryTest {
   void letsTheOnlyEngineDrainAndEndsItsStreamOnceItIsSilentEvenIfDetached() throws Exception {
     BlockingQueue<String> tokens = new LinkedBlockingQueue<>(List.of("one"));
     ScriptedServer server =
-        new ScriptedServer(
-            (out, self) -> {
-              boolean streams = self.current().startsWith("POST");
-              write(out, streams ? ScriptedServer.STREAM_HEAD : answer("200 OK", list));
-              while (streams) {
-                write(out, ScriptedServer.chunk(tokens.take()));
-              }
-            });
+        new ScriptedServer((out, self) -> {
+          boolean streams = self.current().startsWith("POST");
+          write(out, streams ? ScriptedServer.STREAM_HEAD : answer("200 OK", list));
+          while (streams) {
+            write(out, ScriptedServer.chunk(tokens.take()));
+          }
+        });
     open.add(server);
     EngineRegistry engines = engines();
     attach(engines, server);

@@ -59,20 +59,19 @@ class EngineUnloadTest {
   private HttpServer startOllama() throws IOException {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    OLLAMA.forEach(
-        (path, answer) ->
-            server.createContext(
-                path,
-                exchange -> {
-                  String body =
-                      new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
-                  if (path.equals("/api/generate")) {
-                    generated.add(body);
-                  }
-                  exchange.sendResponseHeaders(200, 0);
-                  exchange.getResponseBody().write(answer.getBytes(StandardCharsets.UTF_8));
-                  exchange.close();
-                }));
+    OLLAMA.forEach((path, answer) ->
+        server.createContext(
+            path,
+            exchange -> {
+              String body =
+                  new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+              if (path.equals("/api/generate")) {
+                generated.add(body);
+              }
+              exchange.sendResponseHeaders(200, 0);
+              exchange.getResponseBody().write(answer.getBytes(StandardCharsets.UTF_8));
+              exchange.close();
+            }));
     server.start();
     return server;
   }

@@ -481,12 +481,11 @@ class EngineWeightsTest {
     private void awaitStatus(Engine engine, Predicate<EngineStatus> wanted) {
       await()
           .pollInterval(Duration.ofMillis(20))
-          .until(
-              () -> {
-                tick();
-                return engines.list().stream()
-                    .anyMatch(status -> status.url().equals(engine.url()) && wanted.test(status));
-              });
+          .until(() -> {
+            tick();
+            return engines.list().stream()
+                .anyMatch(status -> status.url().equals(engine.url()) && wanted.test(status));
+          });
       gossip();
     }
 

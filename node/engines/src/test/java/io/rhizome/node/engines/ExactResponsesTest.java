@@ -109,18 +109,17 @@ class ExactResponsesTest {
   void everyTenantGetsOllamasOwnAnswerWhateverTheContext() throws Exception {
     RandomTextEngine engine = attach(RandomTextEngine.OLLAMA, false);
 
-    forEachSeed(
-        random -> {
-          TextApi api = pick(random, List.of(TextApi.OLLAMA_CHAT, TextApi.OLLAMA_GENERATE));
-          ObjectNode body = body(api, question(random, 5000));
-          body.put("keep_alive", random.nextInt(3) - 1).put("shift", random.nextBoolean());
-          ObjectNode options =
-              body.putObject("options").put("num_gpu", 0).put("seed", random.nextInt(99));
-          options.put("num_ctx", 1 + random.nextInt(12_000));
+    forEachSeed(random -> {
+      TextApi api = pick(random, List.of(TextApi.OLLAMA_CHAT, TextApi.OLLAMA_GENERATE));
+      ObjectNode body = body(api, question(random, 5000));
+      body.put("keep_alive", random.nextInt(3) - 1).put("shift", random.nextBoolean());
+      ObjectNode options =
+          body.putObject("options").put("num_gpu", 0).put("seed", random.nextInt(99));
+      options.put("num_ctx", 1 + random.nextInt(12_000));
 
-          assertThat(send(random, request(api, body)).body.toString(UTF_8))
-              .isEqualTo(direct(engine, api, body));
-        });
+      assertThat(send(random, request(api, body)).body.toString(UTF_8))
+          .isEqualTo(direct(engine, api, body));
+    });
   }
 
   @ParameterizedTest
@@ -128,39 +127,36 @@ class ExactResponsesTest {
   void aTranslatedRequestGetsTheEnginesOwnAnswerWhateverItsLimit(String owner) throws Exception {
     RandomTextEngine engine = attach(owner, false);
 
-    forEachSeed(
-        random -> {
-          boolean chat = random.nextBoolean();
-          TextApi api = chat ? TextApi.OLLAMA_CHAT : TextApi.OLLAMA_GENERATE;
-          TextApi ownApi = chat ? TextApi.CHAT : TextApi.COMPLETION;
-          String question = question(random, 130);
-          String begun = chat && random.nextBoolean() ? question(random, 5) : "";
-          ObjectNode asked = body(api, question);
-          if (!begun.isEmpty()) {
-            asked
-                .withArrayProperty("messages")
-                .addObject()
-                .put("role", "assistant")
-                .put("content", begun);
-          }
-          ObjectNode own = asked.deepCopy().put("continue_final_message", !begun.isEmpty());
-          ObjectNode options = asked.put("raw", !chat).putObject("options");
-          own.setAll(options.put("seed", random.nextInt(99)).put("top_k", 1 + random.nextInt(9)));
-          int limit =
-              pick(random, List.of(-1, 1 + random.nextInt(20), 150 + random.nextInt(50), 9999));
-          options.put("num_predict", limit);
-          int room =
-              RandomTextEngine.CONTEXT_TOKENS - RandomTextEngine.tokens(question + begun).size();
-          // A raw prompt leaves the last token of the context free.
-          int most = chat || owner.equals("llamacpp") ? room : Math.max(1, room - 1);
-          own.put("max_tokens", limit < 0 ? most : Math.min(limit, most));
+    forEachSeed(random -> {
+      boolean chat = random.nextBoolean();
+      TextApi api = chat ? TextApi.OLLAMA_CHAT : TextApi.OLLAMA_GENERATE;
+      TextApi ownApi = chat ? TextApi.CHAT : TextApi.COMPLETION;
+      String question = question(random, 130);
+      String begun = chat && random.nextBoolean() ? question(random, 5) : "";
+      ObjectNode asked = body(api, question);
+      if (!begun.isEmpty()) {
+        asked
+            .withArrayProperty("messages")
+            .addObject()
+            .put("role", "assistant")
+            .put("content", begun);
+      }
+      ObjectNode own = asked.deepCopy().put("continue_final_message", !begun.isEmpty());
+      ObjectNode options = asked.put("raw", !chat).putObject("options");
+      own.setAll(options.put("seed", random.nextInt(99)).put("top_k", 1 + random.nextInt(9)));
+      int limit = pick(random, List.of(-1, 1 + random.nextInt(20), 150 + random.nextInt(50), 9999));
+      options.put("num_predict", limit);
+      int room = RandomTextEngine.CONTEXT_TOKENS - RandomTextEngine.tokens(question + begun).size();
+      // A raw prompt leaves the last token of the context free.
+      int most = chat || owner.equals("llamacpp") ? room : Math.max(1, room - 1);
+      own.put("max_tokens", limit < 0 ? most : Math.min(limit, most));
 
-          Answer answer = send(random, request(api, asked));
+      Answer answer = send(random, request(api, asked));
 
-          assertThat(answer.failure.join()).matches(room > 0 ? "" : ".*context length.*");
-          assertThat(text(api, answer.body.toByteArray()))
-              .isEqualTo(text(ownApi, direct(engine, ownApi, own).getBytes(UTF_8)));
-        });
+      assertThat(answer.failure.join()).matches(room > 0 ? "" : ".*context length.*");
+      assertThat(text(api, answer.body.toByteArray()))
+          .isEqualTo(text(ownApi, direct(engine, ownApi, own).getBytes(UTF_8)));
+    });
   }
 
   @ParameterizedTest
@@ -176,14 +172,13 @@ class ExactResponsesTest {
     RandomTextEngine engine = attach("vllm", true);
     AtomicInteger failed = new AtomicInteger();
 
-    forEachSeed(
-        random -> {
-          String failure = breakTwice(engine, random);
-          if (!failure.isEmpty()) {
-            assertThat(failure).endsWith("after white space");
-            failed.incrementAndGet();
-          }
-        });
+    forEachSeed(random -> {
+      String failure = breakTwice(engine, random);
+      if (!failure.isEmpty()) {
+        assertThat(failure).endsWith("after white space");
+        failed.incrementAndGet();
+      }
+    });
 
     assertThat(failed).hasValueBetween(1, SEEDS - 1);
   }
@@ -231,11 +226,10 @@ class ExactResponsesTest {
       // Neighbouring seeds would make the same first choice.
       Random random = new Random(new SplittableRandom(seed).nextLong());
       runs.add(
-          clients.submit(
-              () -> {
-                client.run(random);
-                return true;
-              }));
+          clients.submit(() -> {
+            client.run(random);
+            return true;
+          }));
     }
     for (int seed = 0; seed < SEEDS; seed++) {
       assertThatCode(runs.get(seed)::get).as("seed %d", seed).doesNotThrowAnyException();

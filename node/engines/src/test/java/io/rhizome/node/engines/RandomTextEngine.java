@@ -74,7 +74,8 @@ final class RandomTextEngine implements ScriptedServer.Script {
       case "/v1/models" ->
           """
           {'data':[{'id':'m','owned_by':'%s','root':'a/m','max_model_len':%d,
-            'meta':{'size':1,'n_params':1,'n_vocab':1,'n_embd':1}}]}"""
+            'meta':{'size':1,'n_params':1,'n_vocab':1,'n_embd':1}}]}\
+          """
               .formatted(owner, CONTEXT_TOKENS);
       case "/api/tags", "/api/ps" ->
           "{'models':[{'model':'m','digest':'%s'}]}".formatted("1".repeat(64));

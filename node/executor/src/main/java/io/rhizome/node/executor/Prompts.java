@@ -52,12 +52,11 @@ public record Prompts(SortedMap<String, String> byName, String byDefault) {
   /** Returns these prompts with those of a manifest's parameters, which win. */
   public Prompts with(Map<String, String> parameters) {
     SortedMap<String, String> all = new TreeMap<>(byName);
-    parameters.forEach(
-        (key, text) -> {
-          if (key.startsWith(PARAMETER_PREFIX)) {
-            all.put(key.substring(PARAMETER_PREFIX.length()), text);
-          }
-        });
+    parameters.forEach((key, text) -> {
+      if (key.startsWith(PARAMETER_PREFIX)) {
+        all.put(key.substring(PARAMETER_PREFIX.length()), text);
+      }
+    });
     return new Prompts(all, byDefault);
   }
 

@@ -38,21 +38,20 @@ public record Bill(SortedMap<String, Usage> sites) {
   /** Encodes the bill for the store: the job's time of submission, then a line for each site. */
   public String encode(Job job) {
     StringBuilder text = new StringBuilder(header(job));
-    sites.forEach(
-        (site, used) ->
-            text.append(
-                Stream.of(
-                        URLEncoder.encode(site, StandardCharsets.UTF_8),
-                        used.items(),
-                        used.runNanos(),
-                        used.resultBytes(),
-                        used.movedBytes(),
-                        used.modelBytes(),
-                        used.computeCost(),
-                        used.transferCost(),
-                        used.endMillis())
-                    .map(String::valueOf)
-                    .collect(Collectors.joining(",", "", "\n"))));
+    sites.forEach((site, used) ->
+        text.append(
+            Stream.of(
+                    URLEncoder.encode(site, StandardCharsets.UTF_8),
+                    used.items(),
+                    used.runNanos(),
+                    used.resultBytes(),
+                    used.movedBytes(),
+                    used.modelBytes(),
+                    used.computeCost(),
+                    used.transferCost(),
+                    used.endMillis())
+                .map(String::valueOf)
+                .collect(Collectors.joining(",", "", "\n"))));
     return text.toString();
   }
 
@@ -68,9 +67,8 @@ public record Bill(SortedMap<String, Usage> sites) {
     text.lines()
         .map(line -> line.split(",", -1))
         .filter(fields -> fields.length >= FIELDS)
-        .forEach(
-            fields ->
-                sites.put(URLDecoder.decode(fields[0], StandardCharsets.UTF_8), usage(fields)));
+        .forEach(fields ->
+            sites.put(URLDecoder.decode(fields[0], StandardCharsets.UTF_8), usage(fields)));
     return new Bill(sites);
   }
 

@@ -97,25 +97,23 @@ public final class LostModels {
                   }
                   return manifest;
                 })
-            .whenComplete(
-                (done, failure) -> {
-                  fetching.remove(id);
-                  if (failure != null) {
-                    LOG.debug("cannot fetch {} again yet: {}", name, failure.toString());
-                  }
-                });
+            .whenComplete((done, failure) -> {
+              fetching.remove(id);
+              if (failure != null) {
+                LOG.debug("cannot fetch {} again yet: {}", name, failure.toString());
+              }
+            });
   }
 
   /** The problem of the models that are still lost. */
   public Optional<Problem> problem() {
     List<String> names =
         lost.stream()
-            .map(
-                id ->
-                    inventory
-                        .get(id)
-                        .map(SignedManifest::toString)
-                        .orElse("manifest " + id.shortName()))
+            .map(id ->
+                inventory
+                    .get(id)
+                    .map(SignedManifest::toString)
+                    .orElse("manifest " + id.shortName()))
             .toList();
     return names.isEmpty()
         ? Optional.empty()

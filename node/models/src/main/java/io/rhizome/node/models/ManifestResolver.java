@@ -144,14 +144,13 @@ public final class ManifestResolver {
         .toCompletableFuture()
         .thenApply(Optional::ofNullable)
         .exceptionally(error -> Optional.empty())
-        .thenCompose(
-            answer -> {
-              if (answer.isEmpty() || !isValid(answer.get(), wanted)) {
-                return ask(holders, wanted, holder.shortName() + " did not give it");
-              }
-              cache.put(answer.get().id(), answer.get().manifest());
-              return CompletableFuture.completedFuture(answer.get().manifest());
-            });
+        .thenCompose(answer -> {
+          if (answer.isEmpty() || !isValid(answer.get(), wanted)) {
+            return ask(holders, wanted, holder.shortName() + " did not give it");
+          }
+          cache.put(answer.get().id(), answer.get().manifest());
+          return CompletableFuture.completedFuture(answer.get().manifest());
+        });
   }
 
   private boolean isValid(SignedManifest manifest, Wanted wanted) {

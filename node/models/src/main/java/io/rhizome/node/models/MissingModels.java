@@ -97,11 +97,9 @@ public final class MissingModels {
     String advice = named.contains(new Named(model, 0)) ? "" : advice(model, version);
     return whyAway(model, version)
         .map(why -> new ModelException(Code.UNAVAILABLE, why))
-        .orElseGet(
-            () ->
-                new ModelException(
-                    Code.NOT_FOUND,
-                    "no %s: %s%s".formatted(describe(model, version), reason, advice)));
+        .orElseGet(() ->
+            new ModelException(
+                Code.NOT_FOUND, "no %s: %s%s".formatted(describe(model, version), reason, advice)));
   }
 
   /**
@@ -156,9 +154,8 @@ public final class MissingModels {
         list(
             membership.get().members().values().stream()
                 .filter(member -> member.status().usable() && hasAway(member, model, version))
-                .map(
-                    member ->
-                        member.state().labels().getOrDefault("name", member.id().shortName())));
+                .map(member ->
+                    member.state().labels().getOrDefault("name", member.id().shortName())));
     if (!idle.isEmpty()) {
       return Optional.of(
           what

@@ -204,10 +204,8 @@ public final class Releases {
       inventory.replaceSignature(manifest);
     }
     var unused =
-        deleteUnwanted(
-            other ->
-                !other.id().equals(manifest.id())
-                    && platformOf(other).equals(platformOf(manifest)));
+        deleteUnwanted(other ->
+            !other.id().equals(manifest.id()) && platformOf(other).equals(platformOf(manifest)));
     return manifest;
   }
 

@@ -217,10 +217,9 @@ public final class Fakes {
         SignedManifest... held) {
       List<Residency> models =
           Arrays.stream(held)
-              .map(
-                  m ->
-                      new Residency(
-                          m.manifest().name(), m.manifest().version(), m.id().toString(), heldAs))
+              .map(m ->
+                  new Residency(
+                      m.manifest().name(), m.manifest().version(), m.id().toString(), heldAs))
               .toList();
       Endpoint address = new Endpoint("127.0.0.1", 1);
       NodeState state = new NodeState(address, address, new TreeMap<>(), models);

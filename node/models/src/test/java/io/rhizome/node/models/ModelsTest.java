@@ -595,11 +595,10 @@ class ModelsTest {
     Files.writeString(blob, "wEights");
 
     assertThatExceptionOfType(DamagedFileException.class)
-        .isThrownBy(
-            () ->
-                models
-                    .exports()
-                    .range(Fakes.node(0), ChunkRange.whole(weights, new Chunk(0, 7, weights))));
+        .isThrownBy(() ->
+            models
+                .exports()
+                .range(Fakes.node(0), ChunkRange.whole(weights, new Chunk(0, 7, weights))));
 
     await().until(() -> Files.exists(blob) && Files.readString(blob).equals("weights"));
     assertThat(source.asked).contains("index of file0 from 1").doesNotHaveDuplicates();

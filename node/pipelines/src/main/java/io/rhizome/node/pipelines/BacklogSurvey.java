@@ -100,12 +100,11 @@ final class BacklogSurvey {
             .map(this::ask)
             .toList();
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              Backlogs.Builder all = Backlogs.newBuilder();
-              parts.forEach(part -> all.mergeFrom(part.join()));
-              return all.build();
-            });
+        .thenApply(done -> {
+          Backlogs.Builder all = Backlogs.newBuilder();
+          parts.forEach(part -> all.mergeFrom(part.join()));
+          return all.build();
+        });
   }
 
   private CompletableFuture<Backlogs> ask(KnownMember member) {
@@ -176,20 +175,19 @@ final class BacklogSurvey {
   /** One problem for each queue that is set aside. */
   List<Problem> problems() {
     return driver.setAside().list().stream()
-        .map(
-            backlog ->
-                ProblemKind.PIPELINE_SINK.of(
-                    backlog.getPipeline() + "/" + backlog.getSink(),
-                    self.site(),
-                    "on " + nodeName() + ", " + SetAsideQueues.describe(backlog),
-                    "apply the pipeline with %s, which then gets them; or delete them: `rhizome pipeline discard %s --sink %s --on %s --force`"
-                        .formatted(
-                            BacklogLosses.isOfMessages(backlog.getSink())
-                                ? "an MQTT source"
-                                : "a sink of that name",
-                            backlog.getPipeline(),
-                            backlog.getSink(),
-                            nodeName())))
+        .map(backlog ->
+            ProblemKind.PIPELINE_SINK.of(
+                backlog.getPipeline() + "/" + backlog.getSink(),
+                self.site(),
+                "on " + nodeName() + ", " + SetAsideQueues.describe(backlog),
+                "apply the pipeline with %s, which then gets them; or delete them: `rhizome pipeline discard %s --sink %s --on %s --force`"
+                    .formatted(
+                        BacklogLosses.isOfMessages(backlog.getSink())
+                            ? "an MQTT source"
+                            : "a sink of that name",
+                        backlog.getPipeline(),
+                        backlog.getSink(),
+                        nodeName())))
         .toList();
   }
 }

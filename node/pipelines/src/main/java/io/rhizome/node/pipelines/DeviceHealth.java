@@ -182,10 +182,9 @@ final class DeviceHealth {
     nowNanos += nanos;
     if (wildcard) {
       devices.entrySet().stream()
-          .filter(
-              one ->
-                  !one.getKey().isEmpty()
-                      && nowNanos - one.getValue().heardNanos - FORGET_NANOS > silenceNanos())
+          .filter(one ->
+              !one.getKey().isEmpty()
+                  && nowNanos - one.getValue().heardNanos - FORGET_NANOS > silenceNanos())
           .map(Map.Entry::getKey)
           .toList()
           .forEach(this::forget);
@@ -202,9 +201,8 @@ final class DeviceHealth {
         ? List.of()
         : devices.entrySet().stream()
             .filter(one -> one.getValue().state != State.SILENT)
-            .filter(
-                one ->
-                    nowNanos - Math.max(resumedNanos, one.getValue().heardNanos) > silenceNanos())
+            .filter(one ->
+                nowNanos - Math.max(resumedNanos, one.getValue().heardNanos) > silenceNanos())
             .map(one -> new Fault(one.getKey(), State.SILENT))
             .toList();
   }
@@ -225,10 +223,8 @@ final class DeviceHealth {
   /** Returns the devices that are a problem, in the order of their topics. */
   synchronized List<Fault> faults() {
     return devices.entrySet().stream()
-        .filter(
-            one ->
-                one.getValue().state == State.SILENT
-                    || one.getValue().failures == FAILURES_OF_A_FAULT)
+        .filter(one ->
+            one.getValue().state == State.SILENT || one.getValue().failures == FAILURES_OF_A_FAULT)
         .map(one -> new Fault(one.getKey(), one.getValue().state))
         .toList();
   }
@@ -240,13 +236,12 @@ final class DeviceHealth {
 
   synchronized PipelineDevices notes() {
     PipelineDevices.Builder notes = PipelineDevices.newBuilder().setSource(source);
-    devices.forEach(
-        (topic, device) ->
-            notes
-                .addDevicesBuilder()
-                .setTopic(topic)
-                .setState(device.state)
-                .setFailures(device.failures));
+    devices.forEach((topic, device) ->
+        notes
+            .addDevicesBuilder()
+            .setTopic(topic)
+            .setState(device.state)
+            .setFailures(device.failures));
     return notes.build();
   }
 

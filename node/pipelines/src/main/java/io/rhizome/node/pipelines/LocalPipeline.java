@@ -630,12 +630,11 @@ final class LocalPipeline implements AutoCloseable {
     }
     return Optional.ofNullable(messages)
         .flatMap(MessageQueues::fault)
-        .map(
-            fault ->
-                problem(
-                    ProblemKind.PIPELINE_QUEUE,
-                    "cannot keep all messages on %s: %s".formatted(factory.nodeName(), fault),
-                    "check its models, its sinks and the node's disk; a loss is shown for 10 minutes"));
+        .map(fault ->
+            problem(
+                ProblemKind.PIPELINE_QUEUE,
+                "cannot keep all messages on %s: %s".formatted(factory.nodeName(), fault),
+                "check its models, its sinks and the node's disk; a loss is shown for 10 minutes"));
   }
 
   private Problem problem(ProblemKind kind, String fault, String remedy) {

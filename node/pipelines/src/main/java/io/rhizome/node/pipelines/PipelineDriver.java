@@ -156,12 +156,10 @@ public final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     }
     specs.values().stream()
         .flatMap(Optional::stream)
-        .forEach(
-            spec ->
-                next.computeIfAbsent(
-                    spec.name(),
-                    name ->
-                        new LocalPipeline(spec, local.all().get(name), factory, runtime.nanos())));
+        .forEach(spec ->
+            next.computeIfAbsent(
+                spec.name(),
+                name -> new LocalPipeline(spec, local.all().get(name), factory, runtime.nanos())));
     local.replace(next, specs.keySet());
     offerAsModels();
     // Version 0 means that the node has no complete policy yet.
@@ -322,13 +320,12 @@ public final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   }
 
   CompletableFuture<PipelineClaimsReceived> onClaims(NodeId from, PipelineClaims claims) {
-    return rounds.submit(
-        () -> {
-          claims.getPinsMap().forEach((name, pin) -> onPin(from, name, pin));
-          claims.getMovingList().forEach(name -> onMoving(from, name));
-          claims.getByPipelineMap().forEach((name, claim) -> onClaim(from, name, claim, claims));
-          return answerTo(claims);
-        });
+    return rounds.submit(() -> {
+      claims.getPinsMap().forEach((name, pin) -> onPin(from, name, pin));
+      claims.getMovingList().forEach(name -> onMoving(from, name));
+      claims.getByPipelineMap().forEach((name, claim) -> onClaim(from, name, claim, claims));
+      return answerTo(claims);
+    });
   }
 
   private PipelineClaimsReceived answerTo(PipelineClaims claims) {

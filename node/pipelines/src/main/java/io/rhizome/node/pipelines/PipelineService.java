@@ -65,14 +65,13 @@ final class PipelineService extends PipelineServiceGrpc.PipelineServiceImplBase 
     var unused =
         CompletableFuture.completedFuture(work)
             .thenCompose(Supplier::get)
-            .whenComplete(
-                (answer, failure) -> {
-                  if (failure == null) {
-                    observer.onNext(answer);
-                    observer.onCompleted();
-                  } else {
-                    observer.onError(Status.fromThrowable(failure).asRuntimeException());
-                  }
-                });
+            .whenComplete((answer, failure) -> {
+              if (failure == null) {
+                observer.onNext(answer);
+                observer.onCompleted();
+              } else {
+                observer.onError(Status.fromThrowable(failure).asRuntimeException());
+              }
+            });
   }
 }

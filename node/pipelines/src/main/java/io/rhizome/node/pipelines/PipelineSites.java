@@ -59,22 +59,19 @@ public record PipelineSites(
    */
   Optional<String> checkResultSender(PipelineSpec spec, NodeId sender) {
     return checkRights(spec, sender)
-        .or(
-            () ->
-                spec.source() == null || mayHaveRun(spec, sender)
-                    ? Optional.empty()
-                    : Optional.of("outside the pipeline's site"));
+        .or(() ->
+            spec.source() == null || mayHaveRun(spec, sender)
+                ? Optional.empty()
+                : Optional.of("outside the pipeline's site"));
   }
 
   private List<NodeId> candidatesAmong(PipelineSpec spec, Stream<Member> members) {
     return Ownership.candidates(
         spec.name(),
         members
-            .filter(
-                member ->
-                    spec.selects(
-                        PlacementNode.labels(
-                            member.state().labels(), routing.place(member, member))))
+            .filter(member ->
+                spec.selects(
+                    PlacementNode.labels(member.state().labels(), routing.place(member, member))))
             .map(Member::id)
             .filter(node -> checkRights(spec, node).isEmpty())
             .toList());
@@ -158,15 +155,12 @@ public record PipelineSites(
     String tenant = steps.caller().tenant();
     RouteRules wanted = rules(pipeline, tenant);
     return spec.models().stream()
-        .filter(
-            model ->
-                !rules(names.current(model, 0).orAlias(steps.pipeline()), tenant)
-                    .confinesLike(wanted))
+        .filter(model ->
+            !rules(names.current(model, 0).orAlias(steps.pipeline()), tenant).confinesLike(wanted))
         .findFirst()
-        .map(
-            model ->
-                "a Route restricts pipeline '%s' more than its step '%s'; add the same Route for that name"
-                    .formatted(pipeline.model(), model));
+        .map(model ->
+            "a Route restricts pipeline '%s' more than its step '%s'; add the same Route for that name"
+                .formatted(pipeline.model(), model));
   }
 
   /** Returns the routes alone, because rights name models and not pipelines. */

@@ -99,19 +99,16 @@ final class PipelineViews {
             .map(node -> partOf(node, request, selected))
             .toList();
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              Map<String, List<PipelineInfo>> byName =
-                  parts.stream()
-                      .flatMap(part -> part.join().getPipelinesList().stream())
-                      .collect(Collectors.groupingBy(PipelineInfo::getName));
-              ListPipelinesResponse.Builder all = ListPipelinesResponse.newBuilder();
-              selected.forEach(
-                  one ->
-                      all.addPipelines(
-                          merge(one, byName.getOrDefault(one.spec.name(), List.of()))));
-              return all.build();
-            });
+        .thenApply(done -> {
+          Map<String, List<PipelineInfo>> byName =
+              parts.stream()
+                  .flatMap(part -> part.join().getPipelinesList().stream())
+                  .collect(Collectors.groupingBy(PipelineInfo::getName));
+          ListPipelinesResponse.Builder all = ListPipelinesResponse.newBuilder();
+          selected.forEach(
+              one -> all.addPipelines(merge(one, byName.getOrDefault(one.spec.name(), List.of()))));
+          return all.build();
+        });
   }
 
   /** Lists the pipelines of policy, for a node that has not set up any yet. */
@@ -119,13 +116,12 @@ final class PipelineViews {
     ListPipelinesResponse.Builder all = ListPipelinesResponse.newBuilder();
     policy.list(Kind.PIPELINE.text()).values().stream()
         .flatMap(stored -> BacklogLosses.parse(stored.key().name(), stored.body()).stream())
-        .forEach(
-            spec ->
-                all.addPipelinesBuilder()
-                    .setName(spec.name())
-                    .setSite(spec.site())
-                    .setState("unowned")
-                    .addFaults("this node is still starting its pipelines; ask again"));
+        .forEach(spec ->
+            all.addPipelinesBuilder()
+                .setName(spec.name())
+                .setSite(spec.site())
+                .setState("unowned")
+                .addFaults("this node is still starting its pipelines; ask again"));
     return all.build();
   }
 
@@ -140,11 +136,10 @@ final class PipelineViews {
             () -> CompletableFuture.completedFuture(listOwn(request)));
     return runtime
         .orTimeout(PeerCalls.convert(part, answer -> answer, failure -> failure), LIST_LIMIT)
-        .exceptionally(
-            failure ->
-                isLate(failure)
-                    ? silenceOf(node, selected)
-                    : ListPipelinesResponse.getDefaultInstance());
+        .exceptionally(failure ->
+            isLate(failure)
+                ? silenceOf(node, selected)
+                : ListPipelinesResponse.getDefaultInstance());
   }
 
   private static boolean isLate(Throwable failure) {
@@ -277,19 +272,17 @@ final class PipelineViews {
     CompletableFuture<R> first = new CompletableFuture<>();
     CompletableFuture<?>[] calls =
         nodes.stream()
-            .map(
-                node ->
-                    call.apply(node)
-                        .whenComplete(
-                            (answer, failure) -> {
-                              if (failure == null) {
-                                lastOwners.put(name, node);
-                                first.complete(answer);
-                              } else if (Status.fromThrowable(failure).getCode()
-                                  == Status.Code.PERMISSION_DENIED) {
-                                first.completeExceptionally(failure);
-                              }
-                            }))
+            .map(node ->
+                call.apply(node)
+                    .whenComplete((answer, failure) -> {
+                      if (failure == null) {
+                        lastOwners.put(name, node);
+                        first.complete(answer);
+                      } else if (Status.fromThrowable(failure).getCode()
+                          == Status.Code.PERMISSION_DENIED) {
+                        first.completeExceptionally(failure);
+                      }
+                    }))
             .toArray(CompletableFuture<?>[]::new);
     Status none =
         Status.UNAVAILABLE.withDescription(

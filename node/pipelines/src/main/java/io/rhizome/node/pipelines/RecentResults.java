@@ -90,9 +90,8 @@ final class RecentResults {
 
   private synchronized Map<Long, Shown> listKept() {
     Map<Long, Shown> available = new TreeMap<>();
-    kept.forEach(
-        (number, reference) ->
-            Optional.ofNullable(reference.get()).ifPresent(shown -> available.put(number, shown)));
+    kept.forEach((number, reference) ->
+        Optional.ofNullable(reference.get()).ifPresent(shown -> available.put(number, shown)));
     return available;
   }
 

@@ -40,14 +40,13 @@ final class RetainedStates implements AutoCloseable {
     if (input.frame() != null) {
       labelsInVideo
           .observe("", result.labels(), input.timeMillis())
-          .ifPresent(
-              change -> {
-                setState("", describe(change.present()));
-                labelsInVideo.reported("", change);
-                if (!change.appeared().isEmpty()) {
-                  showImageOf(input);
-                }
-              });
+          .ifPresent(change -> {
+            setState("", describe(change.present()));
+            labelsInVideo.reported("", change);
+            if (!change.appeared().isEmpty()) {
+              showImageOf(input);
+            }
+          });
       return;
     }
     ObjectNode state = describe(result.labels());

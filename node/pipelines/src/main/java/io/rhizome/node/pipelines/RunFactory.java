@@ -249,12 +249,11 @@ public final class RunFactory {
             : new StepInput.Picture(frame.image(), spec.name());
     CompletableFuture<StepResult> result = StepRun.start(spec.steps(), whole, ingress);
     var unused =
-        result.whenComplete(
-            (done, failure) -> {
-              if (failure instanceof CancellationException) {
-                ingress.cancel();
-              }
-            });
+        result.whenComplete((done, failure) -> {
+          if (failure instanceof CancellationException) {
+            ingress.cancel();
+          }
+        });
     return result;
   }
 

@@ -47,24 +47,21 @@ class OwnershipTest {
   private void run(int seconds) {
     for (int i = 0; i < seconds; i++) {
       nowNanos += TimeUnit.SECONDS.toNanos(1);
-      living.forEach(
-          (node, state) ->
-              state
-                  .onRound(
-                      nowNanos, candidates, blind.contains(node) ? Health.FAILED : Health.FLOWING)
-                  .ifPresent(claim -> send(node, claim)));
+      living.forEach((node, state) ->
+          state
+              .onRound(nowNanos, candidates, blind.contains(node) ? Health.FAILED : Health.FLOWING)
+              .ifPresent(claim -> send(node, claim)));
     }
   }
 
   private void send(NodeId from, PipelineClaims.Claim claim) {
-    living.forEach(
-        (to, state) -> {
-          if (!to.equals(from)
-              && candidates.contains(to)
-              && cutOff.contains(to) == cutOff.contains(from)) {
-            state.onClaim(nowNanos, from, claim);
-          }
-        });
+    living.forEach((to, state) -> {
+      if (!to.equals(from)
+          && candidates.contains(to)
+          && cutOff.contains(to) == cutOff.contains(from)) {
+        state.onClaim(nowNanos, from, claim);
+      }
+    });
   }
 
   private List<Integer> owners() {

@@ -53,15 +53,14 @@ public final class PolicyCodec {
 
   /** Encodes a proposal. Only decoding enforces the size limit. */
   public static byte[] encode(Proposal proposal) {
-    return written(
-        out -> {
-          body(out, proposal);
-          Proof proof = proposal.proof();
-          text(out, proof.by().name());
-          text(out, proof.subject());
-          bytes(out, proof.statement().toArray());
-          bytes(out, proof.signature().toArray());
-        });
+    return written(out -> {
+      body(out, proposal);
+      Proof proof = proposal.proof();
+      text(out, proof.by().name());
+      text(out, proof.subject());
+      bytes(out, proof.statement().toArray());
+      bytes(out, proof.signature().toArray());
+    });
   }
 
   /** Reads {@link #encode(Proposal)}. */
@@ -90,11 +89,10 @@ public final class PolicyCodec {
 
   static Bytes signedBytes(Proposal proposal) {
     return Bytes.of(
-        written(
-            out -> {
-              out.write(SIGNED.getBytes(StandardCharsets.US_ASCII));
-              body(out, proposal);
-            }));
+        written(out -> {
+          out.write(SIGNED.getBytes(StandardCharsets.US_ASCII));
+          body(out, proposal);
+        }));
   }
 
   static Bytes digest(PolicySnapshot snapshot) {
@@ -107,11 +105,10 @@ public final class PolicyCodec {
     for (Resource resource : snapshot.resources().values()) {
       if (!PolicySnapshot.isMark(resource.key())) {
         digest.update(
-            written(
-                out -> {
-                  key(out, resource.key());
-                  text(out, resource.body());
-                }));
+            written(out -> {
+              key(out, resource.key());
+              text(out, resource.body());
+            }));
       }
     }
     return Bytes.of(digest.digest());
@@ -191,35 +188,34 @@ public final class PolicyCodec {
     List<PolicyRecord> records = image.recordsWithoutBlanks();
     records.forEach(record -> table.number(record.origin()));
     boolean signed = !table.all().isEmpty();
-    return written(
-        out -> {
-          out.writeByte(signed ? SIGNED_FORMAT : FORMAT);
-          if (signed) {
-            write(out, table);
-            out.writeInt(image.origins().size());
-            for (Map.Entry<ResourceKey, Origin> each : image.origins().entrySet()) {
-              key(out, each.getKey());
-              out.writeInt(table.number(each.getValue()));
-            }
-          }
-          out.writeLong(image.snapshot().version());
-          out.writeInt(image.snapshot().resources().size());
-          for (Resource resource : image.snapshot().resources().values()) {
-            key(out, resource.key());
-            out.writeLong(resource.version());
-            boolean inOrigin = resource.body().equals(bodyIn(image.origins(), resource.key()));
-            text(out, inOrigin ? "" : resource.body());
-            text(out, resource.author());
-            out.writeLong(resource.stampMillis());
-          }
-          out.writeInt(records.size());
-          for (PolicyRecord record : records) {
-            if (signed) {
-              out.writeInt(table.number(record.origin()));
-            }
-            write(out, record);
-          }
-        });
+    return written(out -> {
+      out.writeByte(signed ? SIGNED_FORMAT : FORMAT);
+      if (signed) {
+        write(out, table);
+        out.writeInt(image.origins().size());
+        for (Map.Entry<ResourceKey, Origin> each : image.origins().entrySet()) {
+          key(out, each.getKey());
+          out.writeInt(table.number(each.getValue()));
+        }
+      }
+      out.writeLong(image.snapshot().version());
+      out.writeInt(image.snapshot().resources().size());
+      for (Resource resource : image.snapshot().resources().values()) {
+        key(out, resource.key());
+        out.writeLong(resource.version());
+        boolean inOrigin = resource.body().equals(bodyIn(image.origins(), resource.key()));
+        text(out, inOrigin ? "" : resource.body());
+        text(out, resource.author());
+        out.writeLong(resource.stampMillis());
+      }
+      out.writeInt(records.size());
+      for (PolicyRecord record : records) {
+        if (signed) {
+          out.writeInt(table.number(record.origin()));
+        }
+        write(out, record);
+      }
+    });
   }
 
   /** Returns the body that a resource's origin gives it, or an empty text. */
@@ -277,17 +273,16 @@ public final class PolicyCodec {
   }
 
   public static byte[] encode(FollowerCopy copy) {
-    return written(
-        out -> {
-          if (copy.image().snapshot().isExcerpt()) {
-            out.writeInt(EXCERPT_COPY);
-          }
-          out.writeInt(copy.voters().size());
-          for (NodeId voter : copy.voters()) {
-            out.write(voter.bytes());
-          }
-          bytes(out, encode(copy.image()));
-        });
+    return written(out -> {
+      if (copy.image().snapshot().isExcerpt()) {
+        out.writeInt(EXCERPT_COPY);
+      }
+      out.writeInt(copy.voters().size());
+      for (NodeId voter : copy.voters()) {
+        out.write(voter.bytes());
+      }
+      bytes(out, encode(copy.image()));
+    });
   }
 
   /** Reads a copy. That of an excerpt may be followed by the records that were appended to it. */
@@ -319,24 +314,22 @@ public final class PolicyCodec {
 
   /** Encodes the records after a version, to be appended to the copy of an excerpt. */
   public static byte[] encodeRecordsAfter(long version, PolicyImage image) {
-    return written(
-        out -> {
-          for (PolicyRecord record : image.recordsWithoutBlanks()) {
-            if (record.version() > version) {
-              writeAlone(out, record);
-            }
-          }
-        });
+    return written(out -> {
+      for (PolicyRecord record : image.recordsWithoutBlanks()) {
+        if (record.version() > version) {
+          writeAlone(out, record);
+        }
+      }
+    });
   }
 
   /** Encodes an epoch statement. */
   public static byte[] encode(EpochStatement epoch) {
-    return written(
-        out -> {
-          body(out, epoch);
-          out.write(epoch.operator().bytes());
-          bytes(out, epoch.signature().toArray());
-        });
+    return written(out -> {
+      body(out, epoch);
+      out.write(epoch.operator().bytes());
+      bytes(out, epoch.signature().toArray());
+    });
   }
 
   /** Reads {@link #encode(EpochStatement)}. */
@@ -354,11 +347,10 @@ public final class PolicyCodec {
 
   /** Encodes an epoch statement for disk, with a leading format byte. */
   public static byte[] encodeStored(EpochStatement epoch) {
-    return written(
-        out -> {
-          out.writeByte(FORMAT);
-          out.write(encode(epoch));
-        });
+    return written(out -> {
+      out.writeByte(FORMAT);
+      out.write(encode(epoch));
+    });
   }
 
   /** Reads {@link #encodeStored}. */
@@ -371,11 +363,10 @@ public final class PolicyCodec {
 
   static Bytes signedBytes(EpochStatement epoch) {
     return Bytes.of(
-        written(
-            out -> {
-              out.write(EPOCH.getBytes(StandardCharsets.US_ASCII));
-              body(out, epoch);
-            }));
+        written(out -> {
+          out.write(EPOCH.getBytes(StandardCharsets.US_ASCII));
+          body(out, epoch);
+        }));
   }
 
   private static void body(DataOutputStream out, EpochStatement epoch) throws IOException {

@@ -105,12 +105,11 @@ public record PolicyImage(
     SortedMap<ResourceKey, Origin> signed = new TreeMap<>(origins);
     more.snapshot
         .resources()
-        .forEach(
-            (key, resource) -> {
-              if (resources.putIfAbsent(key, resource) == null) {
-                signed.compute(key, (same, tombstone) -> more.origins.get(key));
-              }
-            });
+        .forEach((key, resource) -> {
+          if (resources.putIfAbsent(key, resource) == null) {
+            signed.compute(key, (same, tombstone) -> more.origins.get(key));
+          }
+        });
     return new PolicyImage(new PolicySnapshot(snapshot.version(), resources), records, signed);
   }
 

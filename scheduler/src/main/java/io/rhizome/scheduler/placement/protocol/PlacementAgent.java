@@ -259,12 +259,11 @@ public final class PlacementAgent {
     return intent.action() == Move.Action.UNLOAD
         || membership
             .member(membership.self())
-            .filter(
-                self -> {
-                  Place place = view.place(self);
-                  return rule.routes().checkRun(place) == null
-                      && rule.nodes().test(PlacementNode.labels(self.state().labels(), place));
-                })
+            .filter(self -> {
+              Place place = view.place(self);
+              return rule.routes().checkRun(place) == null
+                  && rule.nodes().test(PlacementNode.labels(self.state().labels(), place));
+            })
             .isPresent();
   }
 

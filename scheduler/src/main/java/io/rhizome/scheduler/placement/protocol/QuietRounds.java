@@ -21,13 +21,12 @@ final class QuietRounds {
         List.of(
             StandingReports.facts(report),
             membership.members().values().stream()
-                .map(
-                    member ->
-                        List.of(
-                            member.id(),
-                            member.status(),
-                            member.incarnation(),
-                            member.state().models()))
+                .map(member ->
+                    List.of(
+                        member.id(),
+                        member.status(),
+                        member.incarnation(),
+                        member.state().models()))
                 .toList());
     boolean busy =
         report.busyCores() > 0

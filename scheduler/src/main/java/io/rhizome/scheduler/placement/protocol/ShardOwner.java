@@ -236,12 +236,11 @@ public final class ShardOwner {
     }
 
     void askSuspectedNodes() {
-      leases.forEach(
-          (node, lease) -> {
-            if (isSuspectedAtRest(node, lease)) {
-              wanted.putIfAbsent(node, 0);
-            }
-          });
+      leases.forEach((node, lease) -> {
+        if (isSuspectedAtRest(node, lease)) {
+          wanted.putIfAbsent(node, 0);
+        }
+      });
     }
 
     boolean isSettled() {
@@ -271,9 +270,8 @@ public final class ShardOwner {
       leases.forEach((node, lease) -> reports.put(node, lease.report()));
       // Earlier shards have planned in this round, and their offers take resources too.
       for (Shard earlier : shards.headMap(number).values()) {
-        earlier.offers.forEach(
-            (node, moves) ->
-                reports.computeIfPresent(node, (same, report) -> report.during(moves)));
+        earlier.offers.forEach((node, moves) ->
+            reports.computeIfPresent(node, (same, report) -> report.during(moves)));
       }
       List<PlacementNode> nodes = PlacementNode.of(view, reports, this::has);
       if (++rounds <= PlacementTiming.TAKEOVER_ROUNDS

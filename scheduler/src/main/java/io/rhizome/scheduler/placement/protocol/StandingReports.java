@@ -84,10 +84,8 @@ final class StandingReports {
         || differs(had.watts(), has.watts())
         || differs(old.busyCores(), now.busyCores())
         || Stream.concat(old.demand().keySet().stream(), now.demand().keySet().stream())
-            .anyMatch(
-                key ->
-                    differs(
-                        old.demand().getOrDefault(key, 0.0), now.demand().getOrDefault(key, 0.0)));
+            .anyMatch(key ->
+                differs(old.demand().getOrDefault(key, 0.0), now.demand().getOrDefault(key, 0.0)));
   }
 
   private static boolean differs(Number one, Number other) {

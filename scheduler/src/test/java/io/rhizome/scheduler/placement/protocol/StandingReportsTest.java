@@ -214,11 +214,10 @@ final class StandingReportsTest {
     assertThat(calls)
         .filteredOn(call -> call.owner().equals(farId))
         .singleElement()
-        .satisfies(
-            call -> {
-              assertThat(call.shards()).isEqualTo(Shards.NONE);
-              assertThat(call.term()).isEqualTo(ReportTerm.ROUND);
-            });
+        .satisfies(call -> {
+          assertThat(call.shards()).isEqualTo(Shards.NONE);
+          assertThat(call.term()).isEqualTo(ReportTerm.ROUND);
+        });
   }
 
   @Test

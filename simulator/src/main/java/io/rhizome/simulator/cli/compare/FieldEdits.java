@@ -42,10 +42,9 @@ final class FieldEdits {
         keys(files).stream()
             .filter(each -> path.startsWith(each + "."))
             .max(Comparator.comparingInt(String::length))
-            .orElseThrow(
-                () ->
-                    new InputException(
-                        "%s is no field of a document; there are %s".formatted(path, keys(files))));
+            .orElseThrow(() ->
+                new InputException(
+                    "%s is no field of a document; there are %s".formatted(path, keys(files))));
     List<SimulatedPolicy.Text> edited = new ArrayList<>();
     for (SimulatedPolicy.Text file : files) {
       List<String> texts = new ArrayList<>();
@@ -128,10 +127,9 @@ final class FieldEdits {
                 .filter(i -> list.get(i).path("name").asText(list.get(i).asText()).equals(step)),
             IntStream.range(0, list.size()).filter(i -> String.valueOf(i).equals(step)))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new InputException(
-                    "the list has no item '%s'; write an item's name, or a position below %d"
-                        .formatted(step, list.size())));
+        .orElseThrow(() ->
+            new InputException(
+                "the list has no item '%s'; write an item's name, or a position below %d"
+                    .formatted(step, list.size())));
   }
 }

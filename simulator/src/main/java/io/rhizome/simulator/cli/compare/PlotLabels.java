@@ -33,11 +33,10 @@ public final class PlotLabels {
           names.stream()
               .filter(each -> label.startsWith(each + "="))
               .max(Comparator.comparingInt(String::length))
-              .orElseThrow(
-                  () ->
-                      new IllegalArgumentException(
-                          "--label: %s names nothing in the plots; write NAME=TEXT with one of %s"
-                              .formatted(Excerpt.of(given), String.join(", ", names))));
+              .orElseThrow(() ->
+                  new IllegalArgumentException(
+                      "--label: %s names nothing in the plots; write NAME=TEXT with one of %s"
+                          .formatted(Excerpt.of(given), String.join(", ", names))));
       if (texts.put(name, label.substring(name.length() + 1)) != null) {
         throw new IllegalArgumentException("--label: '" + name + "' is given twice");
       }

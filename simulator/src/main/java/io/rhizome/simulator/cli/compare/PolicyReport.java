@@ -146,19 +146,16 @@ public final class PolicyReport {
     boolean oneReference = summaries.stream().allMatch(each -> each.reference().equals(first));
     List<String> headings = new ArrayList<>(List.of("variant"));
     measures.forEach(measure -> headings.add(measure.heading));
-    compared.forEach(
-        measure ->
-            headings.add(
-                measure.heading + " beyond " + (oneReference ? first.name() : first.arm())));
+    compared.forEach(measure ->
+        headings.add(measure.heading + " beyond " + (oneReference ? first.name() : first.arm())));
     List<List<String>> rows = new ArrayList<>(List.of(headings));
     for (PolicySummary summary : summaries) {
       // A routing scenario counts a failed request as infinitely slow.
       String absent = summary.runs.get(0).isOfMesh() ? "none" : "infinite";
       List<String> row = new ArrayList<>(List.of(summary.variant.name()));
       measures.forEach(measure -> row.add(text(measure.format, summary.interval(measure), absent)));
-      compared.forEach(
-          measure ->
-              row.add(summary.isReference() ? "" : text("%+.1f", summary.beyond(measure), absent)));
+      compared.forEach(measure ->
+          row.add(summary.isReference() ? "" : text("%+.1f", summary.beyond(measure), absent)));
       rows.add(row);
     }
     return rows;

@@ -49,12 +49,11 @@ public record Variant(
     Map<String, Object> figures = new LinkedHashMap<>();
     figures.put("requests", run.totals().requests());
     run.measures()
-        .forEach(
-            (measure, value) -> {
-              if (Double.isFinite(value)) {
-                figures.put(measure.key, value);
-              }
-            });
+        .forEach((measure, value) -> {
+          if (Double.isFinite(value)) {
+            figures.put(measure.key, value);
+          }
+        });
     figures.put("hash", run.hash());
     figures.put("release", Provenance.release());
     figures.put("inputs", inputs);
@@ -78,9 +77,8 @@ public record Variant(
   /** Returns the shell command that repeats one run. */
   String replay(long seed) {
     return arguments.stream()
-        .map(
-            word ->
-                PLAIN_WORD.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'")
+        .map(word ->
+            PLAIN_WORD.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'")
         .collect(Collectors.joining(" ", "rhizome sim run ", " --seeds " + seed));
   }
 }

@@ -255,11 +255,10 @@ public final class Variants {
     return asked
         .agents()
         .findNextHops(selection)
-        .orElseGet(
-            () -> {
-              NextHopSource source = NextHopSource.find(selection);
-              return seed -> source;
-            });
+        .orElseGet(() -> {
+          NextHopSource source = NextHopSource.find(selection);
+          return seed -> source;
+        });
   }
 
   private void requireSpared(List<Path> inputs) throws IOException {
@@ -273,12 +272,11 @@ public final class Variants {
   private YamlDocument edit(String file, Map<String, String> fields) {
     YamlDocument yaml =
         YamlDocument.parse(file, Objects.requireNonNull(asked.scenarios().get(file)));
-    fields.forEach(
-        (path, value) -> {
-          if (!FieldEdits.isOfDocument(path)) {
-            FieldEdits.setInScenario(yaml.root(), path, value);
-          }
-        });
+    fields.forEach((path, value) -> {
+      if (!FieldEdits.isOfDocument(path)) {
+        FieldEdits.setInScenario(yaml.root(), path, value);
+      }
+    });
     return yaml;
   }
 

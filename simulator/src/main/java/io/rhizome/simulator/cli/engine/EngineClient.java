@@ -67,12 +67,11 @@ final class EngineClient {
     List<String> names = new ArrayList<>();
     String reply =
         inParallel(
-                List.of(
-                    () -> {
-                      try (InputStream in = send("models", "")) {
-                        return text(in);
-                      }
-                    }))
+                List.of(() -> {
+                  try (InputStream in = send("models", "")) {
+                    return text(in);
+                  }
+                }))
             .get(0);
     parse(reply).path("data").forEach(model -> names.add(model.path("id").asText()));
     if (names.size() != 1) {

@@ -192,28 +192,26 @@ final class GraphFile {
     }
     // Both ends of a contact often record it, each with its own times.
     DistinctLinks graph = new DistinctLinks(/* allowsParallel= */ start >= 0);
-    forEachRow(
-        row -> {
-          Link.Quality quality = Link.Quality.DEFAULT;
-          for (int field : fields) {
-            // A matrix writes "inf" for no link. Here it must not become the default.
-            String text = cells.text(row, field);
-            if (text.equalsIgnoreCase("inf")) {
-              throw cells.refusal(row, field, "is not finite; write a number, or remove the line");
-            }
-            if (!InputFiles.isGap(text)) {
-              quality =
-                  LinkFields.with(quality, cells.columns().get(field), cells.number(row, field));
-            }
-          }
-          long fromNanos = start < 0 ? 0 : nanos(row, start);
-          long untilNanos = cells.text(row, end).isEmpty() ? Link.FOR_EVER : nanos(row, end);
-          if (untilNanos < fromNanos) {
-            throw cells.refusal(
-                row, end, "is before the start; write the time at which the contact ends");
-          }
-          graph.add(row.line(), name(row, one), name(row, other), fromNanos, untilNanos, quality);
-        });
+    forEachRow(row -> {
+      Link.Quality quality = Link.Quality.DEFAULT;
+      for (int field : fields) {
+        // A matrix writes "inf" for no link. Here it must not become the default.
+        String text = cells.text(row, field);
+        if (text.equalsIgnoreCase("inf")) {
+          throw cells.refusal(row, field, "is not finite; write a number, or remove the line");
+        }
+        if (!InputFiles.isGap(text)) {
+          quality = LinkFields.with(quality, cells.columns().get(field), cells.number(row, field));
+        }
+      }
+      long fromNanos = start < 0 ? 0 : nanos(row, start);
+      long untilNanos = cells.text(row, end).isEmpty() ? Link.FOR_EVER : nanos(row, end);
+      if (untilNanos < fromNanos) {
+        throw cells.refusal(
+            row, end, "is before the start; write the time at which the contact ends");
+      }
+      graph.add(row.line(), name(row, one), name(row, other), fromNanos, untilNanos, quality);
+    });
     FileSummary summary = summarize();
     return describe(file, graph.build(summary), summary);
   }
@@ -226,21 +224,20 @@ final class GraphFile {
     cells.observe(time, x, y);
     findOrigin(time);
     Map<String, NavigableMap<Long, Movement.Point>> points = new LinkedHashMap<>();
-    forEachRow(
-        row -> {
-          if (++positions > MAX_POSITIONS) {
-            throw new IllegalArgumentException(
-                "has more than %d positions; cut it with head".formatted(MAX_POSITIONS));
-          }
-          Movement.Point point = new Movement.Point(cells.number(row, x), cells.number(row, y));
-          Movement.Point earlier =
-              points
-                  .computeIfAbsent(name(row, site), first -> new TreeMap<>())
-                  .put(nanos(row, time), point);
-          if (earlier != null && !earlier.equals(point)) {
-            throw cells.refusal(row, site, "has another position at this time already; remove one");
-          }
-        });
+    forEachRow(row -> {
+      if (++positions > MAX_POSITIONS) {
+        throw new IllegalArgumentException(
+            "has more than %d positions; cut it with head".formatted(MAX_POSITIONS));
+      }
+      Movement.Point point = new Movement.Point(cells.number(row, x), cells.number(row, y));
+      Movement.Point earlier =
+          points
+              .computeIfAbsent(name(row, site), first -> new TreeMap<>())
+              .put(nanos(row, time), point);
+      if (earlier != null && !earlier.equals(point)) {
+        throw cells.refusal(row, site, "has another position at this time already; remove one");
+      }
+    });
     Map<String, Movement.Track> tracks = new LinkedHashMap<>();
     points.forEach((name, ofSite) -> tracks.put(name, Movement.Track.through(ofSite)));
     long endNanos = points.values().stream().mapToLong(NavigableMap::lastKey).max().orElse(0);
@@ -297,16 +294,15 @@ final class GraphFile {
   }
 
   private void forEachRow(Consumer<Row> action) throws IOException {
-    cells.forEach(
-        row -> {
-          try {
-            action.accept(row);
-          } catch (InputException e) {
-            throw e;
-          } catch (IllegalArgumentException e) {
-            throw new InputException("%s:%d: %s".formatted(file, row.line(), e.getMessage()), e);
-          }
-        });
+    cells.forEach(row -> {
+      try {
+        action.accept(row);
+      } catch (InputException e) {
+        throw e;
+      } catch (IllegalArgumentException e) {
+        throw new InputException("%s:%d: %s".formatted(file, row.line(), e.getMessage()), e);
+      }
+    });
   }
 
   private FileSummary summarize() {

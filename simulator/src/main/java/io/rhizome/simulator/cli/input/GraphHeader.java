@@ -68,11 +68,8 @@ final class GraphHeader {
     Row row =
         first.stream()
             .limit(SavedTable.MAX_ROWS_TO_HEADER)
-            .takeWhile(
-                each ->
-                    each.line() == first.get(0).line()
-                        || isTitle(first.get(0))
-                        || !isAmbiguous(each))
+            .takeWhile(each ->
+                each.line() == first.get(0).line() || isTitle(first.get(0)) || !isAmbiguous(each))
             .filter(each -> hasKey(each, ONE) && hasKey(each, OTHER))
             .findFirst()
             .orElse(first.get(0));

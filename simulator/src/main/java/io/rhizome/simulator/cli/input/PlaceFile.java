@@ -102,37 +102,36 @@ public final class PlaceFile {
     List<Long> lacking = new ArrayList<>();
     LongSummaryStatistics totals = new LongSummaryStatistics();
     List<Row> likeTotals = new ArrayList<>();
-    cells.forEach(
-        row -> {
-          if (cells.text(row, name).isEmpty()) {
-            throw cells.refusal(row, name, "is empty; name the place");
-          }
-          if (InputFiles.SUMMARY.matcher(cells.text(row, name)).matches()) {
-            // Real places have such names too, but a total has no position.
-            if (InputFiles.isGap(cells.text(row, latitude))) {
-              totals.accept(row.line());
-              return;
-            }
-            likeTotals.add(row);
-          }
-          if (places.size() + lacking.size() == MAX_PLACES) {
-            throw new InputException(
-                "%s: has more than %d places; merge near ones".formatted(file, MAX_PLACES));
-          }
-          if (mayLack && InputFiles.isGap(cells.text(row, amount))) {
-            lacking.add(row.line());
-            return;
-          }
-          places.add(
-              new Place(
-                  cells.text(row, name),
-                  placed ? position(cells, row, latitude, longitude) : null,
-                  cells.amount(row, amount, 1, MAX_AMOUNT),
-                  cells.text(row, zone),
-                  cells.text(row, region),
-                  cells.text(row, tier),
-                  isYes(cells, row, existing)));
-        });
+    cells.forEach(row -> {
+      if (cells.text(row, name).isEmpty()) {
+        throw cells.refusal(row, name, "is empty; name the place");
+      }
+      if (InputFiles.SUMMARY.matcher(cells.text(row, name)).matches()) {
+        // Real places have such names too, but a total has no position.
+        if (InputFiles.isGap(cells.text(row, latitude))) {
+          totals.accept(row.line());
+          return;
+        }
+        likeTotals.add(row);
+      }
+      if (places.size() + lacking.size() == MAX_PLACES) {
+        throw new InputException(
+            "%s: has more than %d places; merge near ones".formatted(file, MAX_PLACES));
+      }
+      if (mayLack && InputFiles.isGap(cells.text(row, amount))) {
+        lacking.add(row.line());
+        return;
+      }
+      places.add(
+          new Place(
+              cells.text(row, name),
+              placed ? position(cells, row, latitude, longitude) : null,
+              cells.amount(row, amount, 1, MAX_AMOUNT),
+              cells.text(row, zone),
+              cells.text(row, region),
+              cells.text(row, tier),
+              isYes(cells, row, existing)));
+    });
     if (places.isEmpty()) {
       throw new InputException(
           file

@@ -41,37 +41,34 @@ public final class RecordingFile {
         new TraceTimes(cells, time, FileUnit.of(null, cells.columns().get(time)), null);
     List<TimedAnswer> answers = new ArrayList<>();
     long[] tokens = {0};
-    cells.forEach(
-        row -> {
-          long firstNanos =
-              Math.round(cells.amount(row, first, 0, MAX_NANOS / firstUnit) * firstUnit);
-          long latencyNanos =
-              Math.round(cells.amount(row, latency, 0, MAX_NANOS / latencyUnit) * latencyUnit);
-          if (firstNanos == 0 || firstNanos > latencyNanos) {
-            throw cells.refusal(row, first, "must be above 0, and at most the latency");
-          }
-          int uncached = cells.count(row, input) - cells.count(row, cached);
-          if (uncached < 0 || uncached > MAX_INPUT_TOKENS) {
-            throw cells.refusal(
-                row, input, "must be from the cached tokens to " + MAX_INPUT_TOKENS);
-          }
-          if (cells.count(row, output) == 0) {
-            throw cells.refusal(row, output, "must be at least 1; remove failed requests");
-          }
-          tokens[0] += cells.count(row, output);
-          if (tokens[0] > MAX_OUTPUT_TOKENS) {
-            throw new InputException(
-                "%s: has more than %d output tokens; cut it with head"
-                    .formatted(file, MAX_OUTPUT_TOKENS));
-          }
-          answers.add(
-              new TimedAnswer(
-                  times.nanos(row),
-                  Math.max(1, uncached),
-                  cells.count(row, output),
-                  firstNanos,
-                  latencyNanos));
-        });
+    cells.forEach(row -> {
+      long firstNanos = Math.round(cells.amount(row, first, 0, MAX_NANOS / firstUnit) * firstUnit);
+      long latencyNanos =
+          Math.round(cells.amount(row, latency, 0, MAX_NANOS / latencyUnit) * latencyUnit);
+      if (firstNanos == 0 || firstNanos > latencyNanos) {
+        throw cells.refusal(row, first, "must be above 0, and at most the latency");
+      }
+      int uncached = cells.count(row, input) - cells.count(row, cached);
+      if (uncached < 0 || uncached > MAX_INPUT_TOKENS) {
+        throw cells.refusal(row, input, "must be from the cached tokens to " + MAX_INPUT_TOKENS);
+      }
+      if (cells.count(row, output) == 0) {
+        throw cells.refusal(row, output, "must be at least 1; remove failed requests");
+      }
+      tokens[0] += cells.count(row, output);
+      if (tokens[0] > MAX_OUTPUT_TOKENS) {
+        throw new InputException(
+            "%s: has more than %d output tokens; cut it with head"
+                .formatted(file, MAX_OUTPUT_TOKENS));
+      }
+      answers.add(
+          new TimedAnswer(
+              times.nanos(row),
+              Math.max(1, uncached),
+              cells.count(row, output),
+              firstNanos,
+              latencyNanos));
+    });
     if (answers.stream().noneMatch(answer -> answer.outputTokens() > 1)) {
       throw new InputException(file + ": has no answer of more than one token; record longer ones");
     }

@@ -47,16 +47,14 @@ final class RunTimeFile {
     }
     cells.observe(column);
     List<Double> nanos = new ArrayList<>();
-    cells.forEach(
-        row -> {
-          if (nanos.size() == MAX_TIMES) {
-            throw new InputException(
-                "%s: has more than %d run times; cut it with head".formatted(file, MAX_TIMES));
-          }
-          nanos.add(
-              cells.amount(row, column, 0, MAX_NANOS / unit.scale().nanos())
-                  * unit.scale().nanos());
-        });
+    cells.forEach(row -> {
+      if (nanos.size() == MAX_TIMES) {
+        throw new InputException(
+            "%s: has more than %d run times; cut it with head".formatted(file, MAX_TIMES));
+      }
+      nanos.add(
+          cells.amount(row, column, 0, MAX_NANOS / unit.scale().nanos()) * unit.scale().nanos());
+    });
     double[] sample = nanos.stream().mapToDouble(value -> value).toArray();
     DoubleSummaryStatistics range = Arrays.stream(sample).summaryStatistics();
     if (range.getAverage() < 1) {

@@ -62,10 +62,8 @@ final class TableCells {
         header.cells(),
         action -> {
           try (SavedTable.Cursor cursor = rows.open()) {
-            cursor.forEach(
-                row ->
-                    Optional.ofNullable(names.row(file, row.line(), row.cells()))
-                        .ifPresent(action));
+            cursor.forEach(row ->
+                Optional.ofNullable(names.row(file, row.line(), row.cells())).ifPresent(action));
           }
         });
   }
@@ -151,12 +149,11 @@ final class TableCells {
 
   /** Reads the table once, to learn how these columns write their numbers. */
   void observe(int... numeric) throws IOException {
-    forEach(
-        row -> {
-          for (int column : numeric) {
-            numbers.observe(text(row, column));
-          }
-        });
+    forEach(row -> {
+      for (int column : numeric) {
+        numbers.observe(text(row, column));
+      }
+    });
   }
 
   void forEach(Consumer<Row> action) throws IOException {

@@ -30,11 +30,10 @@ public enum TimeScale {
   /** Reads a unit that a user stated, such as {@code ms}. */
   public static TimeScale parse(String word) {
     return find(word)
-        .orElseThrow(
-            () ->
-                new InputException(
-                    "the unit %s is unknown; write ns, us, ms, s, min or h"
-                        .formatted(Excerpt.of(word))));
+        .orElseThrow(() ->
+            new InputException(
+                "the unit %s is unknown; write ns, us, ms, s, min or h"
+                    .formatted(Excerpt.of(word))));
   }
 
   static Optional<TimeScale> find(String word) {

@@ -131,17 +131,16 @@ public final class TraceFile {
     TraceTimes times =
         new TraceTimes(
             cells, time, FileUnit.of(unit, cells.columns().get(time)), usualUnit(cells, time));
-    cells.forEach(
-        row ->
-            add(
-                new RecordedRequest(
-                    times.nanos(row),
-                    cells.name(row, model).intern(),
-                    cells.name(row, site).intern(),
-                    cells.count(row, input),
-                    cells.count(row, output),
-                    cells.count(row, bytes),
-                    List.of())));
+    cells.forEach(row ->
+        add(
+            new RecordedRequest(
+                times.nanos(row),
+                cells.name(row, model).intern(),
+                cells.name(row, site).intern(),
+                cells.count(row, input),
+                cells.count(row, output),
+                cells.count(row, bytes),
+                List.of())));
     if (input < 0 || output < 0) {
       warnOfTokens(cells.ignored());
     }
@@ -182,10 +181,9 @@ public final class TraceFile {
     Set<String> withInput = models(request -> request.inputTokens() > 0);
     Set<String> withOutput = models(request -> request.outputTokens() > 0);
     int before = requests.size();
-    requests.removeIf(
-        request ->
-            (request.inputTokens() == 0 && withInput.contains(request.model()))
-                || (request.outputTokens() == 0 && withOutput.contains(request.model())));
+    requests.removeIf(request ->
+        (request.inputTokens() == 0 && withInput.contains(request.model()))
+            || (request.outputTokens() == 0 && withOutput.contains(request.model())));
     summary.cut(before - requests.size(), "with 0 tokens, as failed requests have");
   }
 

@@ -149,10 +149,8 @@ final class PlanSitesCommand implements Callable<Integer> {
         within == null
             ? Double.POSITIVE_INFINITY
             : Durations.parse(within)
-                    .orElseThrow(
-                        () ->
-                            usage(
-                                "--within %s is no time; write 50ms".formatted(Excerpt.of(within))))
+                    .orElseThrow(() ->
+                        usage("--within %s is no time; write 50ms".formatted(Excerpt.of(within))))
                     .toNanos()
                 / 1e6;
     try {

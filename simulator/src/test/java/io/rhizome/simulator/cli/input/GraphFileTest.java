@@ -164,19 +164,19 @@ class GraphFileTest {
     Graph graph =
         links(
             """
-        <graphml xmlns="http://graphml.graphdrawing.org/xmlns">
-          <key id="l" for="node" attr.name="label"/>
-          <key id="y" for="node" attr.name="Latitude"/>
-          <key id="x" for="node" attr.name="Longitude"/>
-          <key id="s" for="edge" attr.name="LinkSpeedRaw"><default>1e6</default></key>
-          <graph edgedefault="undirected">
-            <node id="0"><data key="l">Pole</data><data key="y">90</data><data key="x">0</data></node>
-            <edge source="0" target="1"/>
-            <node id="1"><data key="l">Gulf</data><data key="y">0</data><data key="x">0</data></node>
-            <data key="l">The graph</data>
-          </graph>
-        </graphml>
-        """);
+            <graphml xmlns="http://graphml.graphdrawing.org/xmlns">
+              <key id="l" for="node" attr.name="label"/>
+              <key id="y" for="node" attr.name="Latitude"/>
+              <key id="x" for="node" attr.name="Longitude"/>
+              <key id="s" for="edge" attr.name="LinkSpeedRaw"><default>1e6</default></key>
+              <graph edgedefault="undirected">
+                <node id="0"><data key="l">Pole</data><data key="y">90</data><data key="x">0</data></node>
+                <edge source="0" target="1"/>
+                <node id="1"><data key="l">Gulf</data><data key="y">0</data><data key="x">0</data></node>
+                <data key="l">The graph</data>
+              </graph>
+            </graphml>
+            """);
 
     assertThat(graph.names()).containsExactly("Pole", "Gulf");
     assertThat(graph.links().get(0).quality().rttNanos() / 1_000_000).isEqualTo(152);
@@ -209,24 +209,24 @@ class GraphFileTest {
       delimiter = '|',
       textBlock =
           """
-      a b~c | :2: has 1 cells
-      Room 1,2~Room 2,3 | :1: target '1,2' holds a separator
-      a,,b | :1: target '' is empty
-      source,target,delay~a,b,5 | name it delay_ms
-      source,target,loss~a,b,5 | :2: loss must be from 0 to 1
-      source,other~a,b | has no column 'target'
-      a a | gives no link
-      source,target,rtt_ms~s1,s2,100~s2,s1,10 | :3: the link between 's2' and 's1' appears twice, first in line 2
-      a b~b c~a b | :3: the link between 'a' and 'b' appears twice, first in line 1
-      left,right~a,b~b,c | :1: 'left' and 'right' appear in no other line
-      source,target~madrid,paris~paris,MADRID | :3: target 'MADRID' is another spelling of 'madrid'
-      source,target~madrid,paris~rome,madrid. | :3: target 'madrid.' is another spelling of 'madrid'
-      source,target~z\u00fcrich,paris~zu\u0308rich,rome | is another spelling of
-      source,target,rtt_ms~a,b,inf | :2: rtt_ms 'inf' is not finite
-      a,b,rtt_ms~a,b,5 | has no column 'source'
-      <graphml><edge source="a" target="b"/></graphml> | which is missing
-      <!DOCTYPE g [<!ENTITY e "x">]><graphml><node id="&e;"/></graphml> | is not valid GraphML
-      """)
+          a b~c | :2: has 1 cells
+          Room 1,2~Room 2,3 | :1: target '1,2' holds a separator
+          a,,b | :1: target '' is empty
+          source,target,delay~a,b,5 | name it delay_ms
+          source,target,loss~a,b,5 | :2: loss must be from 0 to 1
+          source,other~a,b | has no column 'target'
+          a a | gives no link
+          source,target,rtt_ms~s1,s2,100~s2,s1,10 | :3: the link between 's2' and 's1' appears twice, first in line 2
+          a b~b c~a b | :3: the link between 'a' and 'b' appears twice, first in line 1
+          left,right~a,b~b,c | :1: 'left' and 'right' appear in no other line
+          source,target~madrid,paris~paris,MADRID | :3: target 'MADRID' is another spelling of 'madrid'
+          source,target~madrid,paris~rome,madrid. | :3: target 'madrid.' is another spelling of 'madrid'
+          source,target~z\u00fcrich,paris~zu\u0308rich,rome | is another spelling of
+          source,target,rtt_ms~a,b,inf | :2: rtt_ms 'inf' is not finite
+          a,b,rtt_ms~a,b,5 | has no column 'source'
+          <graphml><edge source="a" target="b"/></graphml> | which is missing
+          <!DOCTYPE g [<!ENTITY e "x">]><graphml><node id="&e;"/></graphml> | is not valid GraphML
+          """)
   void namesTheFaultOfAFile(String lines, String message) {
     assertThatThrownBy(() -> links(lines.replace('~', '\n')))
         .isInstanceOf(InputException.class)

@@ -46,10 +46,9 @@ class PlotTest {
     // The title ends at 17, and a digit of Helvetica is 6.7 wide.
     assertThat(yTicks(plot))
         .isNotEmpty()
-        .allSatisfy(
-            tick ->
-                assertThat(Double.parseDouble(tick.group(1)) - 6.7 * tick.group(2).length())
-                    .isGreaterThan(25));
+        .allSatisfy(tick ->
+            assertThat(Double.parseDouble(tick.group(1)) - 6.7 * tick.group(2).length())
+                .isGreaterThan(25));
   }
 
   @Test

@@ -43,10 +43,10 @@ final class CancelRow implements FaultsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        %,d requests to a %d ms model, %d at a time, are cancelled after 10 to 200 ms.
-        leaked: requests in excess of a holder's workers %d ms after cancellation, plus any still
-        in flight %d ms after the executions end.
-        """
+    %,d requests to a %d ms model, %d at a time, are cancelled after 10 to 200 ms.
+    leaked: requests in excess of a holder's workers %d ms after cancellation, plus any still
+    in flight %d ms after the executions end.
+    """
         .formatted(wanted(scale), SERVICE_MILLIS, AT_ONCE, GRACE_MILLIS, GRACE_MILLIS)
         .lines()
         .toList();
@@ -89,25 +89,24 @@ final class CancelRow implements FaultsRow {
     List<PendingRequest> calls = new ArrayList<>();
     AtomicInteger cancelled = new AtomicInteger();
     CountDownLatch open = new CountDownLatch(AT_ONCE);
-    connection.execute(
-        () -> {
-          for (int i = 0; i < AT_ONCE; i++) {
-            calls.add(
-                PendingRequest.start(
-                    connection,
-                    request,
-                    "standard",
-                    System.nanoTime(),
-                    call -> {
-                      if (call.outcome() == RequestOutcome.CANCELLED) {
-                        cancelled.incrementAndGet();
-                      } else {
-                        errors.add(call.error());
-                      }
-                      open.countDown();
-                    }));
-          }
-        });
+    connection.execute(() -> {
+      for (int i = 0; i < AT_ONCE; i++) {
+        calls.add(
+            PendingRequest.start(
+                connection,
+                request,
+                "standard",
+                System.nanoTime(),
+                call -> {
+                  if (call.outcome() == RequestOutcome.CANCELLED) {
+                    cancelled.incrementAndGet();
+                  } else {
+                    errors.add(call.error());
+                  }
+                  open.countDown();
+                }));
+      }
+    });
     Thread.sleep(afterMillis);
     connection.execute(() -> calls.forEach(PendingRequest::cancel));
     if (!open.await(END_MILLIS, TimeUnit.MILLISECONDS)) {

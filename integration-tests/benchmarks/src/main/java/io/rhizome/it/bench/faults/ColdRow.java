@@ -65,12 +65,12 @@ final class ColdRow implements MeshRow<ColdRow.Nodes> {
   @Override
   public List<String> method(Scale scale) {
     return """
-        a single node with its class archive passes chats of %d tokens to a mock engine that answers
-        at once. Its capacity is the best of %d runs of %d s with %d closed-loop clients. It then starts
-        %d times. From `ready:` on, Poisson arrivals at %.1f of the capacity follow for %d s.
-        share: complete answers within %d s / all requests, in the worst start.
-        ready_ratio: the median time until `ready:` / that of the last release (%s), started in turns.
-        """
+    a single node with its class archive passes chats of %d tokens to a mock engine that answers
+    at once. Its capacity is the best of %d runs of %d s with %d closed-loop clients. It then starts
+    %d times. From `ready:` on, Poisson arrivals at %.1f of the capacity follow for %d s.
+    share: complete answers within %d s / all requests, in the worst start.
+    ready_ratio: the median time until `ready:` / that of the last release (%s), started in turns.
+    """
         .formatted(
             TOKENS,
             capacityRuns(scale),

@@ -34,10 +34,10 @@ final class CrowdRow implements FaultsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        %d clients load healthy nodes for %d s. A preceding run of %d s, during JIT compilation,
-        is reported separately as cold. Up to %d more such runs, which do not count, follow it until
-        the JIT compilers are idle.
-        """
+    %d clients load healthy nodes for %d s. A preceding run of %d s, during JIT compilation,
+    is reported separately as cold. Up to %d more such runs, which do not count, follow it until
+    the JIT compilers are idle.
+    """
         .formatted(CLIENTS, length(scale).toSeconds(), WARM_UP.toSeconds(), maxWarmUps(scale))
         .lines()
         .toList();

@@ -59,20 +59,20 @@ public final class FaultsBench extends MeshBenchmark<MeshRow.Mesh> {
   @Override
   protected List<String> introduction() {
     return """
-        Three nodes run as processes. node-1 is the entry and holds no model. node-2 and node-3
-        hold a timer model (10 ms, 4 workers each, unless stated otherwise). Eight closed-loop
-        gRPC clients send 4-byte tensors to the entry. They propagate a 2 s deadline but do not
-        enforce it, and never retry. After an error, a client waits 10 ms, or for the retry hint
-        of a rejection, and sends its next request.
-        endless: requests that end more than 100 ms after their deadline.
-        failed: errors of any kind, in all rows without a rule of their own.
-        gap: the longest time between consecutive responses across all clients, from just before
-        the fault until both holders respond again; maximum of all rounds.
-        slowest: the highest latency of the requests in flight during that time.
-        The rows that break links run in network namespaces,
-        connected by a router that drops packets. Each new mesh first serves these clients for 5 s.
-        The two quiet rows and lossy_tcp run at the same time, on meshes of their own. Rows:
-        """
+    Three nodes run as processes. node-1 is the entry and holds no model. node-2 and node-3
+    hold a timer model (10 ms, 4 workers each, unless stated otherwise). Eight closed-loop
+    gRPC clients send 4-byte tensors to the entry. They propagate a 2 s deadline but do not
+    enforce it, and never retry. After an error, a client waits 10 ms, or for the retry hint
+    of a rejection, and sends its next request.
+    endless: requests that end more than 100 ms after their deadline.
+    failed: errors of any kind, in all rows without a rule of their own.
+    gap: the longest time between consecutive responses across all clients, from just before
+    the fault until both holders respond again; maximum of all rounds.
+    slowest: the highest latency of the requests in flight during that time.
+    The rows that break links run in network namespaces,
+    connected by a router that drops packets. Each new mesh first serves these clients for 5 s.
+    The two quiet rows and lossy_tcp run at the same time, on meshes of their own. Rows:
+    """
         .lines()
         .toList();
   }
@@ -148,10 +148,9 @@ public final class FaultsBench extends MeshBenchmark<MeshRow.Mesh> {
   private static String[] endless() {
     return ROWS.stream()
         .map(MeshRow::name)
-        .filter(
-            row ->
-                !List.of("cancel", "lossy_tcp", "surge", "cold").contains(row)
-                    && !List.of(QUIET).contains(row))
+        .filter(row ->
+            !List.of("cancel", "lossy_tcp", "surge", "cold").contains(row)
+                && !List.of(QUIET).contains(row))
         .map(row -> row + ".endless")
         .toArray(String[]::new);
   }

@@ -26,9 +26,9 @@ final class FirewallRow implements FaultsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Two nodes. For %d s, the holder's mesh port gets no TCP packet. gap_s: the longest time
-        without a response.
-        """
+    Two nodes. For %d s, the holder's mesh port gets no TCP packet. gap_s: the longest time
+    without a response.
+    """
         .formatted(LENGTH.toSeconds())
         .lines()
         .toList();

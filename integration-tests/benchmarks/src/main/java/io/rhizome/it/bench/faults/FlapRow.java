@@ -30,10 +30,10 @@ final class FlapRow implements FaultsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        %d faults of a link between the entry and a holder, one-way or two-way, of 0.5 to 4 s. Half
-        of them begin as soon as the last has ended, and the others within a second. Three in four
-        hit the other holder than the last.
-        """
+    %d faults of a link between the entry and a holder, one-way or two-way, of 0.5 to 4 s. Half
+    of them begin as soon as the last has ended, and the others within a second. Three in four
+    hit the other holder than the last.
+    """
         .formatted(faults(scale))
         .lines()
         .toList();

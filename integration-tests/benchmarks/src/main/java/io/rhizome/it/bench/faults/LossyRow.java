@@ -40,10 +40,10 @@ final class LossyRow implements FaultsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Clients send 10 KB requests for %d s. Then one holder's link gets 5%% packet loss and 2
-        Mbit/s in each direction. After %d s to adapt, that holder's share of the attempts is
-        measured for %d s.
-        """
+    Clients send 10 KB requests for %d s. Then one holder's link gets 5%% packet loss and 2
+    Mbit/s in each direction. After %d s to adapt, that holder's share of the attempts is
+    measured for %d s.
+    """
         .formatted(BASELINE.toSeconds(), ADAPTATION.toSeconds(), LENGTH.toSeconds())
         .lines()
         .toList();

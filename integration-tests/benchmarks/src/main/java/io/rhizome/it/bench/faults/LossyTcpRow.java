@@ -76,12 +76,12 @@ final class LossyTcpRow implements FaultsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Two nodes, 300 ms apart, with 5%% loss in each direction. The entry downloads a model and
-        forwards %d streams. For %d s, %d clients send small requests, and as many exchange %d
-        bytes with a server on the holder that waits as long as the model, each on a TCP connection
-        of its own. ratio: the p99 of the requests / that of the exchanges. The deadline is a minute,
-        and a request that fails counts with that time.
-        """
+    Two nodes, 300 ms apart, with 5%% loss in each direction. The entry downloads a model and
+    forwards %d streams. For %d s, %d clients send small requests, and as many exchange %d
+    bytes with a server on the holder that waits as long as the model, each on a TCP connection
+    of its own. ratio: the p99 of the requests / that of the exchanges. The deadline is a minute,
+    and a request that fails counts with that time.
+    """
         .formatted(STREAMS, length(scale).toSeconds(), CLIENTS, MESSAGE_BYTES)
         .lines()
         .toList();

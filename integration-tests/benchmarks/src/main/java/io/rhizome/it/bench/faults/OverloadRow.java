@@ -54,15 +54,15 @@ final class OverloadRow implements FaultsRow {
   public List<String> method(Scale scale) {
     double capacity = environment().capacity();
     return """
-        The capacity is %.0f requests/s. Warm-up: %d s rounds of rising load, then of the full
-        load until the JIT compilers of all processes use at most %.0f%% of a core, up to %d rounds.
-        Baseline: one interactive client for %d s.
-        Load: Poisson arrivals (seed %d), %.0f/s interactive and %.0f/s batch, for %d s. Latency
-        counts from the scheduled send time.
-        goodput: responses within the deadline that arrive in that time / (capacity x time).
-        idle_share, stolen_share: CPU time under that load that was idle, or withheld by a hypervisor.
-        cold_ejections, ejections: holders that the entry ejected during the warm-up, and after it.
-        """
+    The capacity is %.0f requests/s. Warm-up: %d s rounds of rising load, then of the full
+    load until the JIT compilers of all processes use at most %.0f%% of a core, up to %d rounds.
+    Baseline: one interactive client for %d s.
+    Load: Poisson arrivals (seed %d), %.0f/s interactive and %.0f/s batch, for %d s. Latency
+    counts from the scheduled send time.
+    goodput: responses within the deadline that arrive in that time / (capacity x time).
+    idle_share, stolen_share: CPU time under that load that was idle, or withheld by a hypervisor.
+    cold_ejections, ejections: holders that the entry ejected during the warm-up, and after it.
+    """
         .formatted(
             capacity,
             WARM_UP.toSeconds(),

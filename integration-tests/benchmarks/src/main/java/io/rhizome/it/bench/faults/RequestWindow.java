@@ -90,11 +90,10 @@ public final class RequestWindow {
    * first {@code periodNanos} of the window. The period excludes queues that drain after the load.
    */
   int answeredWithin(long nanos, long periodNanos) {
-    return latencies(
-            (log, i) ->
-                log.is(i, RequestOutcome.ANSWERED)
-                    && log.end(i) - log.start(i) <= nanos
-                    && log.end(i) - from <= periodNanos)
+    return latencies((log, i) ->
+            log.is(i, RequestOutcome.ANSWERED)
+                && log.end(i) - log.start(i) <= nanos
+                && log.end(i) - from <= periodNanos)
         .count();
   }
 

@@ -140,10 +140,9 @@ final class RetryingClients implements AutoCloseable {
       if (first) {
         connected.channel().closeFuture().addListener(closed -> onClosed());
       }
-      connected.addListener(
-          done -> {
-            var unused = connected.channel().writeAndFlush(Unpooled.wrappedBuffer(message));
-          });
+      connected.addListener(done -> {
+        var unused = connected.channel().writeAndFlush(Unpooled.wrappedBuffer(message));
+      });
     }
 
     /** Ends the attempt and returns its call; null if there is none. */

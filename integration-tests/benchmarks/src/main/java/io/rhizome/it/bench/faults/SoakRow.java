@@ -33,9 +33,9 @@ final class SoakRow implements FaultsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        During %,d requests, one holder at a time is killed, suspended or cut off from the entry
-        for %d to %d ms. Both holders recover between faults. The seed is %d.
-        """
+    During %,d requests, one holder at a time is killed, suspended or cut off from the entry
+    for %d to %d ms. Both holders recover between faults. The seed is %d.
+    """
         .formatted(requests(scale), LEAST_MILLIS, MOST_MILLIS, scale.seed())
         .lines()
         .toList();

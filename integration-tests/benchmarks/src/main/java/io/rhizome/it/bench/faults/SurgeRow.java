@@ -48,15 +48,15 @@ final class SurgeRow implements FaultsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        The capacity is %.0f requests/s, in runs of %d ms. Poisson arrivals (seed %d) over HTTP/1.1 are
-        %.1f of that for a baseline of %d s, %.0f times that for %d s, and %.1f again for %d s.
-        A warm-up of %d s with rising load comes first, and its clients finish before the baseline.
-        A client states no deadline, leaves after %d s, obeys retry hints, and makes up to %d attempts.
-        goodput: answers that clients get during the surge / (capacity x time).
-        recover_s: the whole seconds after the surge until, in each further second, %.0f%% of the new
-        requests are answered within %.1f times the baseline's p99, retries included.
-        dropped: attempts whose connection was refused, or closed without a response.
-        """
+    The capacity is %.0f requests/s, in runs of %d ms. Poisson arrivals (seed %d) over HTTP/1.1 are
+    %.1f of that for a baseline of %d s, %.0f times that for %d s, and %.1f again for %d s.
+    A warm-up of %d s with rising load comes first, and its clients finish before the baseline.
+    A client states no deadline, leaves after %d s, obeys retry hints, and makes up to %d attempts.
+    goodput: answers that clients get during the surge / (capacity x time).
+    recover_s: the whole seconds after the surge until, in each further second, %.0f%% of the new
+    requests are answered within %.1f times the baseline's p99, retries included.
+    dropped: attempts whose connection was refused, or closed without a response.
+    """
         .formatted(
             environment().capacity(),
             environment().serviceMillis(),
@@ -169,16 +169,15 @@ final class SurgeRow implements FaultsRow {
   private static void print(List<Call> calls, int begin, int end) {
     ReportTable table = new ReportTable("second", "new requests", "answers", "p50 ms", "p95 ms");
     IntStream.concat(IntStream.range(begin - 1, begin + 6), IntStream.range(end - 1, end + 8))
-        .forEach(
-            second -> {
-              List<Call> sent = sentIn(calls, second, second + 1);
-              table.row(
-                  second - begin,
-                  sent.size(),
-                  answeredIn(calls, second, second + 1),
-                  millis(quantile(sent, 0.5)),
-                  millis(quantile(sent, NORMAL_SHARE)));
-            });
+        .forEach(second -> {
+          List<Call> sent = sentIn(calls, second, second + 1);
+          table.row(
+              second - begin,
+              sent.size(),
+              answeredIn(calls, second, second + 1),
+              millis(quantile(sent, 0.5)),
+              millis(quantile(sent, NORMAL_SHARE)));
+        });
     System.out.print(table);
   }
 

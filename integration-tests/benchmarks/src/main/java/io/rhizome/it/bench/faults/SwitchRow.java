@@ -39,9 +39,9 @@ final class SwitchRow implements FaultsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Two nodes. The holder has a second interface that is 10 ms slower. It loses the first %d
-        times, for %d s. back_s: the longest time from its return until the entry uses it again.
-        """
+    Two nodes. The holder has a second interface that is 10 ms slower. It loses the first %d
+    times, for %d s. back_s: the longest time from its return until the entry uses it again.
+    """
         .formatted(rounds(scale), AWAY.toSeconds())
         .lines()
         .toList();

@@ -49,16 +49,16 @@ public final class FleetBench extends RowBenchmark {
   @Override
   public List<String> method() {
     return """
-        A head office has three nodes. Each ship has one node behind a NAT, the fleet guide's Site, and
-        20 models. Every fourth ship is away for two of three minutes, and the others are measured.
-        few, many: %d and %d ships of real processes in network namespaces, with a console open. For %d s,
-          the IP bytes on each uplink and each node's disk writes are counted; then its live heap, and
-          its connections to the office's mesh ports. Each reading is that of the worst ship, but the
-          bytes of each kind, which the nodes count, are means. Both fleets run at the same time.
-        virtual: %d ships of whole nodes in virtual time, as `deploy/storm --ships` plays them.
-        growth is the highest ratio of many to few among traffic, heap and disk writes. return_growth is
-        that ratio for the bytes of a ship that comes and goes.
-        """
+    A head office has three nodes. Each ship has one node behind a NAT, the fleet guide's Site, and
+    20 models. Every fourth ship is away for two of three minutes, and the others are measured.
+    few, many: %d and %d ships of real processes in network namespaces, with a console open. For %d s,
+      the IP bytes on each uplink and each node's disk writes are counted; then its live heap, and
+      its connections to the office's mesh ports. Each reading is that of the worst ship, but the
+      bytes of each kind, which the nodes count, are means. Both fleets run at the same time.
+    virtual: %d ships of whole nodes in virtual time, as `deploy/storm --ships` plays them.
+    growth is the highest ratio of many to few among traffic, heap and disk writes. return_growth is
+    that ratio for the bytes of a ship that comes and goes.
+    """
         .formatted(FEW_SHIPS, manyShips(), window().toSeconds(), virtualShips())
         .lines()
         .toList();

@@ -138,12 +138,11 @@ final class RealFleet {
         .pollInSameThread()
         .pollInterval(CONSOLE_PERIOD)
         .atMost(LIMIT)
-        .until(
-            () ->
-                operate("model", "ls", "--json").json().findValues("ready_on").stream()
-                        .filter(holders -> holders.size() > shipCount) // The office keeps its copy.
-                        .count()
-                    == MODELS);
+        .until(() ->
+            operate("model", "ls", "--json").json().findValues("ready_on").stream()
+                    .filter(holders -> holders.size() > shipCount) // The office keeps its copy.
+                    .count()
+                == MODELS);
   }
 
   private Command operate(String... arguments) {
@@ -205,11 +204,10 @@ final class RealFleet {
       add.accept("gb_month", bytesPerSecond * Duration.ofDays(30).toSeconds() / 1e9);
       add.accept("disk_kb_per_s", (now.diskBytes() - then.diskBytes()) / seconds / 1e3);
       now.bytesByKind()
-          .forEach(
-              (kind, bytes) ->
-                  add.accept(
-                      kind + KIND_SUFFIX,
-                      (bytes - then.bytesByKind().getOrDefault(kind, 0.0)) / seconds));
+          .forEach((kind, bytes) ->
+              add.accept(
+                  kind + KIND_SUFFIX,
+                  (bytes - then.bytesByKind().getOrDefault(kind, 0.0)) / seconds));
     }
     List<String> connections = officeConnections();
     String voters = new ObjectMapper().readTree(ask("policy/status")).required("voters").toString();
@@ -223,17 +221,14 @@ final class RealFleet {
           "connections",
           (double)
               connections.stream()
-                  .filter(
-                      line ->
-                          line.contains(ship.host().publicAddress() + ":")
-                              || line.contains(ship.host().publicAddress() + "]:"))
+                  .filter(line ->
+                      line.contains(ship.host().publicAddress() + ":")
+                          || line.contains(ship.host().publicAddress() + "]:"))
                   .count());
     }
     Readings readings = new Readings();
-    found.forEach(
-        (name, values) ->
-            readings.with(
-                name, name.endsWith(KIND_SUFFIX) ? values.getAverage() : values.getMax()));
+    found.forEach((name, values) ->
+        readings.with(name, name.endsWith(KIND_SUFFIX) ? values.getAverage() : values.getMax()));
     return readings.with("ship_voters", shipVoters);
   }
 

@@ -33,28 +33,27 @@ record Line(WanMesh mesh, List<WanCable> cables) implements MeshRow.Workload {
   /** Founds a mesh of one node. Each further node joins through the one before it. */
   static Line start(Checkout checkout, int nodes) throws IOException, InterruptedException {
     WanMesh mesh = WanMesh.create(checkout, bed -> List.of(addHost(bed, 1)));
-    return mesh.setUp(
-        () -> {
-          Line line = new Line(mesh, new ArrayList<>());
-          mesh.node(1).process().useQuickJitAndWarmUp();
-          mesh.startAll();
-          for (int i = 2; i <= nodes; i++) {
-            WanNode node = mesh.add(addHost(mesh.bed(), i));
-            node.process().useQuickJitAndWarmUp();
-            line.cables.add(line.connect(i - 1, i));
-            WanNode neighbour = mesh.node(i - 1);
-            String site = "site=" + node.host().site().name();
-            node.process()
-                .join(
-                    RealMesh.repeatUntilDone(
-                            () -> neighbour.tryToOperate("token", "create", "--label", site))
-                        .out()
-                        .strip());
-            node.awaitReady();
-          }
-          mesh.awaitMembers();
-          return line;
-        });
+    return mesh.setUp(() -> {
+      Line line = new Line(mesh, new ArrayList<>());
+      mesh.node(1).process().useQuickJitAndWarmUp();
+      mesh.startAll();
+      for (int i = 2; i <= nodes; i++) {
+        WanNode node = mesh.add(addHost(mesh.bed(), i));
+        node.process().useQuickJitAndWarmUp();
+        line.cables.add(line.connect(i - 1, i));
+        WanNode neighbour = mesh.node(i - 1);
+        String site = "site=" + node.host().site().name();
+        node.process()
+            .join(
+                RealMesh.repeatUntilDone(
+                        () -> neighbour.tryToOperate("token", "create", "--label", site))
+                    .out()
+                    .strip());
+        node.awaitReady();
+      }
+      mesh.awaitMembers();
+      return line;
+    });
   }
 
   private static WanHost addHost(WanBed bed, int number) throws IOException, InterruptedException {
@@ -105,11 +104,10 @@ record Line(WanMesh mesh, List<WanCable> cables) implements MeshRow.Workload {
                 .listNodes(ListNodesRequest.getDefaultInstance())
                 .getNodesList()
                 .stream()
-                .anyMatch(
-                    node ->
-                        node.getNodeId().equals(id)
-                            && node.getRttMicros() > 0
-                            && !node.getOutOfReach()
-                            && node.getWayCount() == links - 1));
+                .anyMatch(node ->
+                    node.getNodeId().equals(id)
+                        && node.getRttMicros() > 0
+                        && !node.getOutOfReach()
+                        && node.getWayCount() == links - 1));
   }
 }

@@ -40,37 +40,37 @@ record RealRow(String name, int nodes, String description, Trial trial) implemen
           "line",
           6,
           """
-     Six nodes, each joined through its neighbour, with no IP route to any other. Four clients send
-     1 KB from end to end. ratio: the median time / the sum of the links' round trips, after a
-     warm-up whose failures count too. one_link_p50_ms: the median to the neighbour, without a relay.
-     """,
+          Six nodes, each joined through its neighbour, with no IP route to any other. Four clients send
+          1 KB from end to end. ratio: the median time / the sum of the links' round trips, after a
+          warm-up whose failures count too. one_link_p50_ms: the median to the neighbour, without a relay.
+          """,
           RealRow::crossLine);
   static final RealRow COPIES =
       new RealRow(
           "copies",
           6,
           """
-     A Placement brings a model of 20 MB (5 MB in a quick run) from one end to all six nodes.
-     copies: all IP bytes of the busiest link, in both directions, / the model's size.
-     """,
+          A Placement brings a model of 20 MB (5 MB in a quick run) from one end to all six nodes.
+          copies: all IP bytes of the busiest link, in both directions, / the model's size.
+          """,
           RealRow::spreadModel);
   static final RealRow RING =
       new RealRow(
           "ring",
           6,
           """
-     The line closes to a ring. Requests cross two links, until the second is silently cut.
-     gap_s: the longest time without an answer.
-     """,
+          The line closes to a ring. Requests cross two links, until the second is silently cut.
+          gap_s: the longest time without an answer.
+          """,
           RealRow::cutRing);
   static final RealRow DETOUR =
       new RealRow(
           "detour",
           3,
           """
-     Three nodes all have links. The one in use slows to 600 ms. detour_s: the time until ten
-     requests in a row have each taken less than half of that.
-     """,
+          Three nodes all have links. The one in use slows to 600 ms. detour_s: the time until ten
+          requests in a row have each taken less than half of that.
+          """,
           RealRow::slowLink);
 
   /** The measurement of a row. */

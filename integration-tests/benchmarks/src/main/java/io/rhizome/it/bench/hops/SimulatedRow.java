@@ -43,12 +43,12 @@ record SimulatedRow(String name, String description, Scenario scenario)
       new SimulatedRow(
           "moving",
           """
-      The built-in scenario: 200 moving nodes (40 in a quick run) with about eight neighbours, whose
-      links last two minutes on average. A request counts if its only holder is within eight links
-      at each second until its deadline. delivered is the share answered. stretch is the mean of the
-      delay of the way taken / that of the best. time_ratio is the median of the whole time, with new
-      circuits and retries, / the best way's round trip and the run.
-      """,
+          The built-in scenario: 200 moving nodes (40 in a quick run) with about eight neighbours, whose
+          links last two minutes on average. A request counts if its only holder is within eight links
+          at each second until its deadline. delivered is the share answered. stretch is the mean of the
+          delay of the way taken / that of the best. time_ratio is the median of the whole time, with new
+          circuits and retries, / the best way's round trip and the run.
+          """,
           scale ->
               ScenarioProcess.builtIn("moving")
                   .replace("sites: 200", scale.quick() ? "sites: 40" : "sites: 200"));

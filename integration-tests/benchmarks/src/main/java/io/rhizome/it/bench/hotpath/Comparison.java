@@ -215,15 +215,14 @@ final class Comparison {
   /** Returns the rows of the result file, including the values of each round. */
   List<Map<String, Object>> rows() {
     List<Map<String, Object>> rows = new ArrayList<>();
-    measured.forEach(
-        (cell, rounds) -> {
-          Map<String, Object> row = new LinkedHashMap<>();
-          row.put("request_bytes", cell.load().bytes());
-          row.put("concurrency", cell.load().concurrency());
-          row.put("target", cell.target().name());
-          putAll(row, rounds);
-          rows.add(row);
-        });
+    measured.forEach((cell, rounds) -> {
+      Map<String, Object> row = new LinkedHashMap<>();
+      row.put("request_bytes", cell.load().bytes());
+      row.put("concurrency", cell.load().concurrency());
+      row.put("target", cell.target().name());
+      putAll(row, rounds);
+      rows.add(row);
+    });
     return rows;
   }
 

@@ -60,23 +60,23 @@ public final class HopBench implements Benchmark {
   @Override
   public List<String> method() {
     return """
-        The mesh has two nodes; node-1 holds the echo model. One closed-loop client sends 1 KB and
-        600 KB of FP32 with 1, 8 and 64 calls in flight, on at most %d connections.
-        The targets alternate:
-        %s.
-        direct: client -> node-1's public port, plaintext.
-        proxy: client -> a plain event-loop-affine grpc-java proxy in its own process (%d event
-        loops, JVM %s) -> node-1's public services, over TLS 1.3 with the mesh port's provider
-        (BoringSSL) and cipher (AES-128-GCM).
-        hop: client -> node-2's public port -> node-1, with all checks enabled.
-        CPU: user and kernel time, during the window, of the process that the client calls.
-        p50_added_ratio: (hop - direct) / (proxy - direct) for p50 at 1 KB c=1.
-        cpu_ratio, rps_ratio: hop / proxy for CPU per request and requests/s at 1 KB c=64.
-        rps_600k_ratio: hop / proxy for requests/s at 600 KB c=8.
-        entry_bytes, holder_bytes, proxy_bytes: heap allocated for each request at 1 KB c=64, by
-        node-2, by node-1 behind it, and by the proxy.
-        The ratios compare means over all rounds. The table shows medians.
-        """
+    The mesh has two nodes; node-1 holds the echo model. One closed-loop client sends 1 KB and
+    600 KB of FP32 with 1, 8 and 64 calls in flight, on at most %d connections.
+    The targets alternate:
+    %s.
+    direct: client -> node-1's public port, plaintext.
+    proxy: client -> a plain event-loop-affine grpc-java proxy in its own process (%d event
+    loops, JVM %s) -> node-1's public services, over TLS 1.3 with the mesh port's provider
+    (BoringSSL) and cipher (AES-128-GCM).
+    hop: client -> node-2's public port -> node-1, with all checks enabled.
+    CPU: user and kernel time, during the window, of the process that the client calls.
+    p50_added_ratio: (hop - direct) / (proxy - direct) for p50 at 1 KB c=1.
+    cpu_ratio, rps_ratio: hop / proxy for CPU per request and requests/s at 1 KB c=64.
+    rps_600k_ratio: hop / proxy for requests/s at 600 KB c=8.
+    entry_bytes, holder_bytes, proxy_bytes: heap allocated for each request at 1 KB c=64, by
+    node-2, by node-1 behind it, and by the proxy.
+    The ratios compare means over all rounds. The table shows medians.
+    """
         .formatted(cores, timing.method(), cores, String.join(" ", ProxyProcess.JVM_FLAGS))
         .lines()
         .toList();

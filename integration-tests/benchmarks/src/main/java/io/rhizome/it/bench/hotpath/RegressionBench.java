@@ -171,10 +171,8 @@ public final class RegressionBench extends RowBenchmark {
   @Override
   public List<Figure> closingFigures(Findings findings) {
     return rows().stream()
-        .map(
-            row ->
-                findings.atMost(
-                    row + "_ratio", RATIO_AT_MOST, row + ".time_ratio", row + ".cpu_ratio"))
+        .map(row ->
+            findings.atMost(row + "_ratio", RATIO_AT_MOST, row + ".time_ratio", row + ".cpu_ratio"))
         .toList();
   }
 

@@ -120,10 +120,8 @@ final class AlikeRow {
         && table
             .lines()
             .filter(row -> row.contains(call.listedAs()))
-            .anyMatch(
-                row ->
-                    expected.startsWith(status)
-                        || row.substring(row.indexOf(" | ")).contains(status));
+            .anyMatch(row ->
+                expected.startsWith(status) || row.substring(row.indexOf(" | ")).contains(status));
   }
 
   private static List<Call> readCorpus() throws IOException {
@@ -189,15 +187,14 @@ final class AlikeRow {
       return value.toString();
     }
     SortedMap<String, String> fields = new TreeMap<>();
-    value.forEachEntry(
-        (name, field) ->
-            fields.put(
-                name,
-                VARYING.matcher(name).matches() && !field.asText().startsWith("smol")
-                    ? "*"
-                    : UNORDERED.contains(name)
-                        ? field.asText().lines().sorted().toList().toString()
-                        : normalize(field)));
+    value.forEachEntry((name, field) ->
+        fields.put(
+            name,
+            VARYING.matcher(name).matches() && !field.asText().startsWith("smol")
+                ? "*"
+                : UNORDERED.contains(name)
+                    ? field.asText().lines().sorted().toList().toString()
+                    : normalize(field)));
     return fields.toString();
   }
 }

@@ -118,12 +118,11 @@ final class CopyRow {
         Socket receiving = to.connect(from.address(), TCP_PORT);
         Socket sending = server.accept()) {
       var unused =
-          start(
-              () -> {
-                try (OutputStream out = sending.getOutputStream()) {
-                  return Files.copy(RealOllama.weights(), out);
-                }
-              });
+          start(() -> {
+            try (OutputStream out = sending.getOutputStream()) {
+              return Files.copy(RealOllama.weights(), out);
+            }
+          });
       long bytes =
           Files.copy(
               receiving.getInputStream(),

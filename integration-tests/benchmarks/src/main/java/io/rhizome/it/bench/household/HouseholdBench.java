@@ -30,17 +30,17 @@ public final class HouseholdBench extends RowBenchmark {
   @Override
   public List<String> method() {
     return """
-        speed: a desktop and a laptop with mock Ollamas, of which the laptop's is ten times slower, and
-        a third computer with connect. In each of %d rounds, each of twelve models gets a conversation of
-        two turns, at the three computers in turn. A pause unloads all models after six conversations.
-        best_ratio: the time to whole answers, over that of the faster choice at each moment. It includes
-        the first chats, by which the mesh learns; learned_ratio leaves out the first round.
-        alone_ratio: the time of the desktop's chats, over that of the same chats at an equal Ollama.
-        alike: a corpus of requests goes to a real Ollama, to its node and to a paired connect.
-        differences: answers that differ in a way that the reference's table does not list.
-        copy: `model pull` between two real Ollamas over 100 Mbit/s, once with a cut of 3 s half-way.
-        copy_ratio: the worse of the two times, over that of a TCP copy of the file with the same cut.
-        """
+    speed: a desktop and a laptop with mock Ollamas, of which the laptop's is ten times slower, and
+    a third computer with connect. In each of %d rounds, each of twelve models gets a conversation of
+    two turns, at the three computers in turn. A pause unloads all models after six conversations.
+    best_ratio: the time to whole answers, over that of the faster choice at each moment. It includes
+    the first chats, by which the mesh learns; learned_ratio leaves out the first round.
+    alone_ratio: the time of the desktop's chats, over that of the same chats at an equal Ollama.
+    alike: a corpus of requests goes to a real Ollama, to its node and to a paired connect.
+    differences: answers that differ in a way that the reference's table does not list.
+    copy: `model pull` between two real Ollamas over 100 Mbit/s, once with a cut of 3 s half-way.
+    copy_ratio: the worse of the two times, over that of a TCP copy of the file with the same cut.
+    """
         .formatted(rounds())
         .lines()
         .toList();

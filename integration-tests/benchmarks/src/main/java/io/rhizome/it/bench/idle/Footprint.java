@@ -48,13 +48,12 @@ record Footprint(double rssMb, double cpuPercent, double wakesPerSecond, int thr
   /** Returns the highest value of each figure. */
   static Footprint worst(List<Footprint> nodes) {
     return nodes.stream()
-        .reduce(
-            (one, other) ->
-                new Footprint(
-                    Math.max(one.rssMb, other.rssMb),
-                    Math.max(one.cpuPercent, other.cpuPercent),
-                    Math.max(one.wakesPerSecond, other.wakesPerSecond),
-                    Math.max(one.threads, other.threads)))
+        .reduce((one, other) ->
+            new Footprint(
+                Math.max(one.rssMb, other.rssMb),
+                Math.max(one.cpuPercent, other.cpuPercent),
+                Math.max(one.wakesPerSecond, other.wakesPerSecond),
+                Math.max(one.threads, other.threads)))
         .orElseThrow();
   }
 

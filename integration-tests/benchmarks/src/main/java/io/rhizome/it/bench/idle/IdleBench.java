@@ -30,15 +30,15 @@ public final class IdleBench extends MeshBenchmark<IdleMeshes> {
   @Override
   protected List<String> introduction() {
     return """
-        Each row installs the build afresh, and some also the last release (%s). Nobody runs
-        `prepare`, and all flags and policies have their defaults. The model is digits.onnx.
-        Except in `start`, nodes start once the class archive that `init` began is complete.
-        A node's figures include its child processes. Memory is VmRSS at the end of a watch. CPU
-        is user and kernel time. Wake-ups are voluntary context switches: all threads are read
-        every %d ms, and a thread that ends keeps its last count. Threads are the most at any reading.
-        The last three rows run at the same time, and their loads begin after all first watches.
-        A quick run shortens the waits, so it gives no verdict. Rows:
-        """
+    Each row installs the build afresh, and some also the last release (%s). Nobody runs
+    `prepare`, and all flags and policies have their defaults. The model is digits.onnx.
+    Except in `start`, nodes start once the class archive that `init` began is complete.
+    A node's figures include its child processes. Memory is VmRSS at the end of a watch. CPU
+    is user and kernel time. Wake-ups are voluntary context switches: all threads are read
+    every %d ms, and a thread that ends keeps its last count. Threads are the most at any reading.
+    The last three rows run at the same time, and their loads begin after all first watches.
+    A quick run shortens the waits, so it gives no verdict. Rows:
+    """
         .formatted(ReleasedDistribution.LAST, Footprint.SAMPLE_PERIOD.toMillis())
         .lines()
         .toList();

@@ -19,11 +19,10 @@ final class WakeUps {
 
   /** Adds a reading. A count that has fallen belongs to a new thread with an old id. */
   void add(Map<Long, Long> reading) {
-    reading.forEach(
-        (thread, count) -> {
-          long last = lastByThread.getOrDefault(thread, 0L);
-          total += count >= last ? count - last : count;
-        });
+    reading.forEach((thread, count) -> {
+      long last = lastByThread.getOrDefault(thread, 0L);
+      total += count >= last ? count - last : count;
+    });
     lastByThread.putAll(reading);
   }
 

@@ -27,15 +27,15 @@ final class DiskRow implements JobsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Each node stores its jobs on a tmpfs (%s). At 30%% of a job of %,d items, a file fills
-        each disk for %d s. At 30%% of a second job, all nodes are killed and restarted on
-        read-only disks (a disk with files open for writing cannot be remounted). The disks become
-        writable after %d s. During both faults, five jobs of %d items per second are submitted
-        round-robin.
-        reasoned: rejections that name the cause.
-        accepted_last: accepted jobs among the last %d submissions.
-        recover: time until every node accepts a job again.
-        """
+    Each node stores its jobs on a tmpfs (%s). At 30%% of a job of %,d items, a file fills
+    each disk for %d s. At 30%% of a second job, all nodes are killed and restarted on
+    read-only disks (a disk with files open for writing cannot be remounted). The disks become
+    writable after %d s. During both faults, five jobs of %d items per second are submitted
+    round-robin.
+    reasoned: rejections that name the cause.
+    accepted_last: accepted jobs among the last %d submissions.
+    recover: time until every node accepts a job again.
+    """
         .formatted(
             SIZE_OPTION,
             JobSizes.LARGE,

@@ -26,11 +26,11 @@ final class HangRow implements JobsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Consecutive jobs of %,d items keep the site busy. SIGSTOP suspends node %s for %d s.
-        Progress is polled at node 2 ten times per second.
-        resume: the longest time without progress, from SIGSTOP until the node has caught up.
-        back: time from SIGCONT until the node reports the progress that node 2 had at SIGCONT.
-        """
+    Consecutive jobs of %,d items keep the site busy. SIGSTOP suspends node %s for %d s.
+    Progress is polled at node 2 ten times per second.
+    resume: the longest time without progress, from SIGSTOP until the node has caught up.
+    back: time from SIGCONT until the node reports the progress that node 2 had at SIGCONT.
+    """
         .formatted(
             JobSizes.LARGE,
             String.join(", then ", victims(scale).stream().map(String::valueOf).toList()),

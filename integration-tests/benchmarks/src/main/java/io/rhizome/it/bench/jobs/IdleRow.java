@@ -35,12 +35,12 @@ final class IdleRow implements JobsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        A single node without a model starts alternately with jobs enabled and disabled: %d
-        warm-up and %d measured rounds. The figures are medians.
-        rss_mb: additional VmRSS with jobs, %d s after the start.
-        ready_delay_s: additional time to the `ready:` line with jobs.
-        store_s: time from that line until the node can list jobs.
-        """
+    A single node without a model starts alternately with jobs enabled and disabled: %d
+    warm-up and %d measured rounds. The figures are medians.
+    rss_mb: additional VmRSS with jobs, %d s after the start.
+    ready_delay_s: additional time to the `ready:` line with jobs.
+    store_s: time from that line until the node can list jobs.
+    """
         .formatted(WARM_UPS, ROUNDS, WAIT.toSeconds())
         .lines()
         .toList();

@@ -31,20 +31,20 @@ final class JobLatencyRow implements JobsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        The mesh and its throughput are those of rate.
-        Second warm-up: jobs of %d items are submitted round-robin at half that rate, in rounds of
-        %d s until the compilers are equally idle, up to %d rounds.
-        Then follow %d rounds of five phases, %d s each:
-        1. One interactive client, without jobs.
-        2. The same client, with small jobs at half the measured rate.
-        3. These jobs alone, timed from scheduled send to acceptance (submit). Every 10 ms, 4 KiB
-        are written and forced to the disk that the three nodes share (forced).
-        4. Like 2, at half the required rate of %.0f items/s.
-        5. Like 3, at the required rate.
-        interactive_ratio: the client's p99 with jobs / without jobs in the same round; median of
-        the rounds.
-        submit, forced: p99 over all rounds.
-        """
+    The mesh and its throughput are those of rate.
+    Second warm-up: jobs of %d items are submitted round-robin at half that rate, in rounds of
+    %d s until the compilers are equally idle, up to %d rounds.
+    Then follow %d rounds of five phases, %d s each:
+    1. One interactive client, without jobs.
+    2. The same client, with small jobs at half the measured rate.
+    3. These jobs alone, timed from scheduled send to acceptance (submit). Every 10 ms, 4 KiB
+    are written and forced to the disk that the three nodes share (forced).
+    4. Like 2, at half the required rate of %.0f items/s.
+    5. Like 3, at the required rate.
+    interactive_ratio: the client's p99 with jobs / without jobs in the same round; median of
+    the rounds.
+    submit, forced: p99 over all rounds.
+    """
         .formatted(
             JobSizes.PACED,
             WARM_UP.toSeconds(),

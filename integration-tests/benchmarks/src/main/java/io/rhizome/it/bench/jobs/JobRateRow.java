@@ -29,11 +29,11 @@ final class JobRateRow implements JobsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Warm-up: consecutive jobs of %,d items, small jobs and an interactive client run together
-        until the JIT compilers of all processes use at most %.0f%% of a core, up to %d rounds.
-        items_per_s: a job of %,d items alone, from acceptance to its last result. The write-ahead
-        log has its default mode: written, but not forced, before a response.
-        """
+    Warm-up: consecutive jobs of %,d items, small jobs and an interactive client run together
+    until the JIT compilers of all processes use at most %.0f%% of a core, up to %d rounds.
+    items_per_s: a job of %,d items alone, from acceptance to its last result. The write-ahead
+    log has its default mode: written, but not forced, before a response.
+    """
         .formatted(JobSizes.LARGE, 100 * JitActivity.IDLE_CORES, MAX_WARM_UPS, JobSizes.LARGE)
         .lines()
         .toList();

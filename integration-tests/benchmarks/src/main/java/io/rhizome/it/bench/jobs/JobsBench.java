@@ -39,16 +39,16 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
   @Override
   protected List<String> introduction() {
     return """
-        Each row has its own mesh, but rate and latency share one.
-        Unless stated otherwise, three node processes form one site. Each holds a timer model (1
-        ms, %d workers). Jobs are submitted over gRPC. Item i has 1 + i mod 8 values, which
-        exposes misassigned results. Results are read from the first item to the last.
-        lost: items whose result is missing, an error or wrong.
-        duplicates: results after the first for an item.
-        Both are summed over all rows that read results. partition and sites run in network
-        namespaces, connected by a router that drops packets. The clients use a separate
-        namespace. Rows:
-        """
+    Each row has its own mesh, but rate and latency share one.
+    Unless stated otherwise, three node processes form one site. Each holds a timer model (1
+    ms, %d workers). Jobs are submitted over gRPC. Item i has 1 + i mod 8 values, which
+    exposes misassigned results. Results are read from the first item to the last.
+    lost: items whose result is missing, an error or wrong.
+    duplicates: results after the first for an item.
+    Both are summed over all rows that read results. partition and sites run in network
+    namespaces, connected by a router that drops packets. The clients use a separate
+    namespace. Rows:
+    """
         .formatted(JobsMesh.WORKERS)
         .lines()
         .toList();

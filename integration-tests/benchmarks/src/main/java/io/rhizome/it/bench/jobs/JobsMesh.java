@@ -205,10 +205,9 @@ final class JobsMesh implements MeshRow.Workload {
         .atMost(DONE_LIMIT)
         .pollInterval(POLL_INTERVAL)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(
-            () ->
-                client(node).list(CALL_LIMIT).stream()
-                    .allMatch(job -> job.getDone() == job.getItems()));
+        .until(() ->
+            client(node).list(CALL_LIMIT).stream()
+                .allMatch(job -> job.getDone() == job.getItems()));
   }
 
   /** Waits until another {@code items} items have finished. */

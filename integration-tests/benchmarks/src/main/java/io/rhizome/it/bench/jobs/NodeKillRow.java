@@ -24,10 +24,10 @@ final class NodeKillRow implements JobsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        During a job of %,d items, kill -9 stops one node at 30%% and the others at 60%%. Then all
-        restart. Results are read at a node that did not receive the submission.
-        reruns: item reruns reported by the job / number of items.
-        """
+    During a job of %,d items, kill -9 stops one node at 30%% and the others at 60%%. Then all
+    restart. Results are read at a node that did not receive the submission.
+    reruns: item reruns reported by the job / number of items.
+    """
         .formatted(JobSizes.LARGE)
         .lines()
         .toList();

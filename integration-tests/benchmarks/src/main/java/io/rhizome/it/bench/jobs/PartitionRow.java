@@ -26,11 +26,11 @@ final class PartitionRow implements JobsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Consecutive jobs of %,d items keep the site busy. Node 1 is cut off from nodes 2 and 3 for
-        %d s. Starting %d s after the cut, the row measures the majority's progress, node 1's
-        requests in flight, and whether node 1 accepts a job. Results are read at node 1 after it
-        has caught up.
-        """
+    Consecutive jobs of %,d items keep the site busy. Node 1 is cut off from nodes 2 and 3 for
+    %d s. Starting %d s after the cut, the row measures the majority's progress, node 1's
+    requests in flight, and whether node 1 accepts a job. Results are read at node 1 after it
+    has caught up.
+    """
         .formatted(JobSizes.LARGE, LENGTH.toSeconds(), JobSizes.NOTICE.toSeconds())
         .lines()
         .toList();

@@ -31,11 +31,11 @@ final class SitesRow implements JobsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Two sites of two nodes each run consecutive jobs of %,d items. The link between the sites
-        is cut for %d s.
-        worked: items that the slower site finishes during the cut, excluding the first %d s.
-        handed: items that one site ran for the other.
-        """
+    Two sites of two nodes each run consecutive jobs of %,d items. The link between the sites
+    is cut for %d s.
+    worked: items that the slower site finishes during the cut, excluding the first %d s.
+    handed: items that one site ran for the other.
+    """
         .formatted(JobSizes.LARGE, LENGTH.toSeconds(), JobSizes.NOTICE.toSeconds())
         .lines()
         .toList();

@@ -158,20 +158,15 @@ final class CasPart {
       } else if (call.outcome instanceof ProposalOutcome.Refused refused) {
         refusals++;
         conflictingVersion(refused)
-            .ifPresent(
-                version ->
-                    history.refused(
-                        register, call.expected, version, call.calledNanos, call.endNanos));
-        committed.ifPresent(
-            version ->
-                mesh.observed()
-                    .contradiction("%s was refused and is version %d".formatted(call, version)));
+            .ifPresent(version ->
+                history.refused(register, call.expected, version, call.calledNanos, call.endNanos));
+        committed.ifPresent(version ->
+            mesh.observed()
+                .contradiction("%s was refused and is version %d".formatted(call, version)));
       } else {
         unanswered++;
-        committed.ifPresent(
-            version ->
-                history.wrote(
-                    register, call.expected, version, call.calledNanos, CasHistory.NEVER));
+        committed.ifPresent(version ->
+            history.wrote(register, call.expected, version, call.calledNanos, CasHistory.NEVER));
       }
     }
     return new Measurements(written, refusals, unanswered, history.fault());

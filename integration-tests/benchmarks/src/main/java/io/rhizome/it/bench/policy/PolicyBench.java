@@ -69,36 +69,36 @@ public final class PolicyBench implements Benchmark {
   @Override
   public List<String> method() {
     return """
-        Three voters and one follower run as processes on loopback. Clients send
-        signed proposals to any node, and resend them to the next node if there is no response.
-        Voters that are down are not replaced.
-        Warm-up: rounds of %d writes until the JIT compilers are idle, up to %d rounds.
-        put: one writer with one connection to the leader. Before each write, 1 KB is appended
-        and forced to a file on the same disk. The limit figures are 4 ms + 3 x the p50 of that
-        force, and 10 ms + 3 x its p99. They are guide values for a fast processor, not thresholds.
-        The follower starts after put. Nodes started from then on use only the C1 compiler,
-        because five warming JVMs share the machine. The nodes of join and revoke use the default
-        compilers, and each join waits until those are idle.
-        gap: the longest time without an acknowledged write around each kill -9 of the leader,
-        with four writers. The node restarts and catches up before the next kill.
-        hang_gap: the same, around a SIGSTOP of 15 s.
-        Further faults: kill -9 of all nodes; a torn last record in the leader's log while all are
-        down; deletion of a voter's policy data.
-        linearizable: 12 workers run compare-and-set writes on 16 resources across a kill -9 and a
-        SIGSTOP of the leader. Each resource's history is checked.
-        Power cuts (with one and with three voters): kill -9 of all nodes or of the
-        leader, then removal of all data and directory entries that a preloaded library did not
-        see forced by fsync, fdatasync or msync.
-        lost: acknowledged writes that are not the record at their version, plus all other
-        violations: a duplicate, out-of-order, missing or conflicting version in a voter's
-        continuously checked feed; final policy that differs between nodes in any byte, or from
-        the replayed records; a repair that the node did not log.
-        spread: time from a write to the last of 100 in-process followers; slowest of %d changes.
-        join: time from starting `rhizome join TOKEN DIR --up` to the new node's first response,
-        for a model on another node, in a mesh of three voters; median of %d.
-        revoke: time from a node reporting the committed revocation until all three voters have
-        closed the revoked key's connections and refuse new ones.
-        """
+    Three voters and one follower run as processes on loopback. Clients send
+    signed proposals to any node, and resend them to the next node if there is no response.
+    Voters that are down are not replaced.
+    Warm-up: rounds of %d writes until the JIT compilers are idle, up to %d rounds.
+    put: one writer with one connection to the leader. Before each write, 1 KB is appended
+    and forced to a file on the same disk. The limit figures are 4 ms + 3 x the p50 of that
+    force, and 10 ms + 3 x its p99. They are guide values for a fast processor, not thresholds.
+    The follower starts after put. Nodes started from then on use only the C1 compiler,
+    because five warming JVMs share the machine. The nodes of join and revoke use the default
+    compilers, and each join waits until those are idle.
+    gap: the longest time without an acknowledged write around each kill -9 of the leader,
+    with four writers. The node restarts and catches up before the next kill.
+    hang_gap: the same, around a SIGSTOP of 15 s.
+    Further faults: kill -9 of all nodes; a torn last record in the leader's log while all are
+    down; deletion of a voter's policy data.
+    linearizable: 12 workers run compare-and-set writes on 16 resources across a kill -9 and a
+    SIGSTOP of the leader. Each resource's history is checked.
+    Power cuts (with one and with three voters): kill -9 of all nodes or of the
+    leader, then removal of all data and directory entries that a preloaded library did not
+    see forced by fsync, fdatasync or msync.
+    lost: acknowledged writes that are not the record at their version, plus all other
+    violations: a duplicate, out-of-order, missing or conflicting version in a voter's
+    continuously checked feed; final policy that differs between nodes in any byte, or from
+    the replayed records; a repair that the node did not log.
+    spread: time from a write to the last of 100 in-process followers; slowest of %d changes.
+    join: time from starting `rhizome join TOKEN DIR --up` to the new node's first response,
+    for a model on another node, in a mesh of three voters; median of %d.
+    revoke: time from a node reporting the committed revocation until all three voters have
+    closed the revoked key's connections and refuse new ones.
+    """
         .formatted(PutPart.WRITES_PER_WARM_UP, PutPart.MAX_WARM_UPS, SPREAD_CHANGES, JOINS)
         .lines()
         .toList();
@@ -289,12 +289,11 @@ public final class PolicyBench implements Benchmark {
       row.put(String.valueOf(values[i]), values[i + 1]);
     }
     rows.add(row);
-    row.forEach(
-        (name, value) -> {
-          if (!name.equals("part")) {
-            String shown = value instanceof double[] many ? Arrays.toString(many) : "" + value;
-            System.out.println("  " + name + " " + shown);
-          }
-        });
+    row.forEach((name, value) -> {
+      if (!name.equals("part")) {
+        String shown = value instanceof double[] many ? Arrays.toString(many) : "" + value;
+        System.out.println("  " + name + " " + shown);
+      }
+    });
   }
 }

@@ -97,11 +97,10 @@ final class PolicyMesh implements AutoCloseable {
   static PolicyMesh create(Checkout checkout, int voters, int followers, Preparation preparation)
       throws IOException, InterruptedException {
     LocalMesh mesh = LocalMesh.create(checkout, voters + followers + 1);
-    return mesh.setUp(
-        () -> {
-          preparation.prepare(mesh);
-          return new PolicyMesh(mesh, voters, followers);
-        });
+    return mesh.setUp(() -> {
+      preparation.prepare(mesh);
+      return new PolicyMesh(mesh, voters, followers);
+    });
   }
 
   private FeedChecker feed(int i, NodeId id, KeyFile watcher) throws IOException {
@@ -228,10 +227,8 @@ final class PolicyMesh implements AutoCloseable {
             nodes
                 .status(i)
                 .filter(status -> status.getVersion() >= version)
-                .filter(
-                    status ->
-                        votes(status)
-                            || !status.getVotersList().contains(ids.get(i - 1).toString()))
+                .filter(status ->
+                    votes(status) || !status.getVotersList().contains(ids.get(i - 1).toString()))
                 .isPresent());
   }
 

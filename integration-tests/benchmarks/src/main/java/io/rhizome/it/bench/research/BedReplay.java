@@ -220,13 +220,12 @@ final class BedReplay {
   private static Readings compare(Readings real, Readings simulated) {
     Readings both = new Readings();
     real.values()
-        .forEach(
-            (name, value) -> {
-              both.with("real_" + name, value);
-              if (simulated.values().containsKey(name)) {
-                both.with("sim_" + name, simulated.of(name));
-              }
-            });
+        .forEach((name, value) -> {
+          both.with("real_" + name, value);
+          if (simulated.values().containsKey(name)) {
+            both.with("sim_" + name, simulated.of(name));
+          }
+        });
     return both.with("latency_err", worstError(real, simulated, "_p50_ms", LEAST_BASE_MILLIS))
         .with("bytes_err", worstError(real, simulated, "_mb", 0));
   }

@@ -96,9 +96,8 @@ final class GraphReadings {
       int entry = graph.names().indexOf(request.entrySite());
       int[] links =
           IntStream.rangeClosed(0, DEADLINE_SECONDS)
-              .mapToObj(
-                  later ->
-                      new Moment(model.holders().get(0), request.arrivedNanos() / SECOND + later))
+              .mapToObj(later ->
+                  new Moment(model.holders().get(0), request.arrivedNanos() / SECOND + later))
               .mapToInt(moment -> distances.computeIfAbsent(moment, this::search)[entry])
               .toArray();
       if (links[0] == 0 || Arrays.stream(links).anyMatch(count -> count > MAX_LINKS)) {

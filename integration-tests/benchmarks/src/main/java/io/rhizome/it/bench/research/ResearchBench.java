@@ -92,32 +92,32 @@ public final class ResearchBench extends RowBenchmark {
   @Override
   public List<String> method() {
     return """
-        bed: six real nodes in sites 10, 40 and 120 ms from the core, at 20 Mbit/s, and the same as a
-          scenario. A trace of 15 requests of 10 KB a second runs for 60 s on one holder in a. Site c
-          fetches 20 MB, and b is cut for 15 s. latency_err is the worst error of a site's median, as a
-          share of at least 133 ms; bytes_err is the worst error of an uplink, both directions together.
-          The nodes then apply the documents of hub, hierarchy and mesh.
-        topologies, line, proxy, choices, prequal, c3, keys: one `rhizome sim run` each, with ten seeds.
-        The row prints its command. A reading is a mean, and _half is half of its 95% interval.
-        choices_err is the error of two_choices on the scenario supermarket against 2.614 run times.
-        c3_err is the worse error of the mean and the 99th percentile of c3, each over that of
-          least_request, against the same ratios in the simulator of C3's authors.
-        rules: the second halves of --trace and --azure, on eight equal and eight unequal engines. One
-          seed finds the best simple rule. best_rule_ratio is the mean time to a whole answer with
-          first_finish over that with this rule, on ten paired seeds, in the worst scenario.
-        rules_live: 40 s of that half of --azure on three real nodes with unequal mock engines, and as
-          a scenario. The ratios are those of first_finish to the better of round_robin and least_request.
-        live_short: the row live of the benchmark routing, with runs of 20 ms on six nodes of one worker.
-        engine: llama.cpp with SmolLM2 135M on one thread is recorded and fitted at 1 and 4 streams.
-        engine_err is the worse error of the median time for an answer at 2 and 8 streams.
-        cost: two minutes and 12,000 requests with a node at each place of --matrix, with this
-        build and with release 0.6. Memory is the peak resident size.
-        plan: the worst gap between site choice and exhaustive search on 200 generated cases.
-        cities: plan sites for all places of --cities and its 200 largest as candidates, for 20 sites.
-        trace: the file of --trace on 8 engines at four sites, in the default heap of the simulator.
-        matrix: one minute with a node at each place of --matrix, 10 placed copies and 50 requests a
-          second, in that heap.
-        """
+    bed: six real nodes in sites 10, 40 and 120 ms from the core, at 20 Mbit/s, and the same as a
+      scenario. A trace of 15 requests of 10 KB a second runs for 60 s on one holder in a. Site c
+      fetches 20 MB, and b is cut for 15 s. latency_err is the worst error of a site's median, as a
+      share of at least 133 ms; bytes_err is the worst error of an uplink, both directions together.
+      The nodes then apply the documents of hub, hierarchy and mesh.
+    topologies, line, proxy, choices, prequal, c3, keys: one `rhizome sim run` each, with ten seeds.
+    The row prints its command. A reading is a mean, and _half is half of its 95% interval.
+    choices_err is the error of two_choices on the scenario supermarket against 2.614 run times.
+    c3_err is the worse error of the mean and the 99th percentile of c3, each over that of
+      least_request, against the same ratios in the simulator of C3's authors.
+    rules: the second halves of --trace and --azure, on eight equal and eight unequal engines. One
+      seed finds the best simple rule. best_rule_ratio is the mean time to a whole answer with
+      first_finish over that with this rule, on ten paired seeds, in the worst scenario.
+    rules_live: 40 s of that half of --azure on three real nodes with unequal mock engines, and as
+      a scenario. The ratios are those of first_finish to the better of round_robin and least_request.
+    live_short: the row live of the benchmark routing, with runs of 20 ms on six nodes of one worker.
+    engine: llama.cpp with SmolLM2 135M on one thread is recorded and fitted at 1 and 4 streams.
+    engine_err is the worse error of the median time for an answer at 2 and 8 streams.
+    cost: two minutes and 12,000 requests with a node at each place of --matrix, with this
+    build and with release 0.6. Memory is the peak resident size.
+    plan: the worst gap between site choice and exhaustive search on 200 generated cases.
+    cities: plan sites for all places of --cities and its 200 largest as candidates, for 20 sites.
+    trace: the file of --trace on 8 engines at four sites, in the default heap of the simulator.
+    matrix: one minute with a node at each place of --matrix, 10 placed copies and 50 requests a
+      second, in that heap.
+    """
         .lines()
         .toList();
   }

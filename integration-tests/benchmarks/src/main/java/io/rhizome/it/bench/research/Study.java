@@ -58,12 +58,11 @@ record Study(List<JsonNode> variants) {
       variant
           .path("sweep")
           .properties()
-          .forEach(
-              field ->
-                  name.append(' ')
-                      .append(field.getKey())
-                      .append('=')
-                      .append(field.getValue().asText()));
+          .forEach(field ->
+              name.append(' ')
+                  .append(field.getKey())
+                  .append('=')
+                  .append(field.getValue().asText()));
       for (String measure : measures) {
         String key = name + ": " + measure;
         readings.with(key, variant.path(measure).path("mean").asDouble(Double.NaN));

@@ -43,14 +43,9 @@ public final class RollupExperiments {
     RollupSimulation mesh = mesh(seed, sites, nodesPerSite);
     Random random = new Random(seed);
     LongStream.Builder exact = LongStream.builder();
-    mesh.setLoad(
-        (node, minute) ->
-            addRequests(
-                node,
-                nodesPerSite,
-                minute,
-                random,
-                node.region().equals("r0") ? exact : nanos -> {}));
+    mesh.setLoad((node, minute) ->
+        addRequests(
+            node, nodesPerSite, minute, random, node.region().equals("r0") ? exact : nanos -> {}));
     mesh.run(Duration.ofMinutes(5).plus(ARRIVAL));
     Report total = mesh.read("s0-1", ReportQuery.newBuilder().setRegion("r0").build()).getTotal();
     long[] sorted = exact.build().sorted().toArray();
@@ -63,14 +58,13 @@ public final class RollupExperiments {
     RollupSimulation mesh = mesh(seed, sites, nodesPerSite);
     Random random = new Random(seed);
     ReportOwners owners = mesh.ownersAt("s0-1");
-    mesh.setLoad(
-        (node, minute) -> {
-          addRequests(node, nodesPerSite, minute, random, nanos -> {});
-          owners.sitesIn(node.region()).stream()
-              .filter(site -> !site.equals(node.site()))
-              .limit(8)
-              .forEach(site -> minute.addAttempt(owners.nodesAt(site).get(0).id()));
-        });
+    mesh.setLoad((node, minute) -> {
+      addRequests(node, nodesPerSite, minute, random, nanos -> {});
+      owners.sitesIn(node.region()).stream()
+          .filter(site -> !site.equals(node.site()))
+          .limit(8)
+          .forEach(site -> minute.addAttempt(owners.nodesAt(site).get(0).id()));
+    });
     mesh.run(WARM_UP);
     long before = mesh.bytes();
     List<Long> sitesBefore =

@@ -46,9 +46,8 @@ final class SimReportingNode {
   List<Rollups.Pull> tick(long nowMillis, ReportOwners owners, Consumer<OpenMinute> load) {
     members
         .tick(nowMillis, owners, node -> false, node -> 0)
-        .forEach(
-            seen ->
-                record(seen.timeMillis(), seen.kind(), seen.subject(), seen.site(), seen.text()));
+        .forEach(seen ->
+            record(seen.timeMillis(), seen.kind(), seen.subject(), seen.site(), seen.text()));
     if (Minutes.of(nowMillis) > openMinute) {
       OpenMinute counts = new OpenMinute();
       load.accept(counts);

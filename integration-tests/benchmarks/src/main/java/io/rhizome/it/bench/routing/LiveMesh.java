@@ -113,9 +113,8 @@ final class LiveMesh implements AutoCloseable {
   private long gapNanos(int workers) {
     List<CompletableFuture<Long>> nodes =
         IntStream.rangeClosed(HOLDER, BUSY_NODES)
-            .mapToObj(
-                node ->
-                    CompletableFuture.supplyAsync(() -> busyRunNanos(node, workers), OWN_THREAD))
+            .mapToObj(node ->
+                CompletableFuture.supplyAsync(() -> busyRunNanos(node, workers), OWN_THREAD))
             .toList();
     long eachNanos = nodes.stream().mapToLong(CompletableFuture::join).sum() / nodes.size();
     return Math.max(0, eachNanos - TimeUnit.MILLISECONDS.toNanos(PROBE_RUN_MILLIS));

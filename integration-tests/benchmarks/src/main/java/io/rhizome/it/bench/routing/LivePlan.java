@@ -116,19 +116,19 @@ record LivePlan(
   /** Returns the lines that describe the method. */
   List<String> method() {
     return """
-        live: %d node processes (C1 only, small heap, %d workers each) hold a timer model and act
-        as entries. Each request carries an exponential execution time with mean %d ms. Poisson
-        arrivals at all entries offer 70%% and 90%% of capacity (%.0f and %.0f/s), for %d s after
-        %d s of warm-up. Latency counts from the scheduled send time.
-        The simulation gets the same requests. The times of a client and of one hop
-        are measured beforehand with sequential requests of zero execution time, and a worker's gap
-        between runs with full queues at six nodes. Simulated values
-        are the mean of %d seeds; +- gives the 95%% confidence interval.
-        live_err: the largest relative error of live against simulated p50 and p99, at either
-        load. live_random_err: the same against a simulation of the router random, which shows how
-        large the error of a wrong model is. live_cpu_share: the nodes' CPU time over that of all
-        cores, at the busier load. Near 1, the latencies measure the machine.
-        """
+    live: %d node processes (C1 only, small heap, %d workers each) hold a timer model and act
+    as entries. Each request carries an exponential execution time with mean %d ms. Poisson
+    arrivals at all entries offer 70%% and 90%% of capacity (%.0f and %.0f/s), for %d s after
+    %d s of warm-up. Latency counts from the scheduled send time.
+    The simulation gets the same requests. The times of a client and of one hop
+    are measured beforehand with sequential requests of zero execution time, and a worker's gap
+    between runs with full queues at six nodes. Simulated values
+    are the mean of %d seeds; +- gives the 95%% confidence interval.
+    live_err: the largest relative error of live against simulated p50 and p99, at either
+    load. live_random_err: the same against a simulation of the router random, which shows how
+    large the error of a wrong model is. live_cpu_share: the nodes' CPU time over that of all
+    cores, at the busier load. Near 1, the latencies measure the machine.
+    """
         .formatted(
             nodes,
             workers,

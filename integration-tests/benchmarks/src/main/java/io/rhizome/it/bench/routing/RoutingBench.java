@@ -46,33 +46,33 @@ public final class RoutingBench extends SimulatedBenchmark {
 
   private List<String> simulated() {
     return """
-        The production routers, candidate selection, dispatch, budgets, outlier detection and
-        admission run in virtual time. Each experiment has its own JVM, and two run at a time.
-        Seeds start at %d. The scenarios are in io.rhizome.simulator.routing. Arrivals are Poisson
-        and execution times exponential. For each seed, all routers get the same requests,
-        execution times and interference. Failed requests count as slowest. Confidence intervals
-        are 95%% (Student's t, over seeds).
-        queueing: M/M/1 and M/M/4 at rho 0.9; random and two-choice routing among 100 servers,
-        with load data refreshed every 0, 10, 20 or 40 mean execution times; least-loaded routing
-        on the same data, compared with a uniformized Markov chain that shares no code with it.
-        disturbed: 100 servers with 4 workers, all entries, half of them at half speed. The mean
-        execution time is 100 ms and round trips take 0.5 ms. Background load takes 0 to 50%% of
-        each server, redrawn at exponential intervals with mean 10 s. The load is 70%% and 90%% of
-        the mean effective capacity. Each rival is tuned per load on the grid in BaselineRouters,
-        with a separate seed. Requests run at most once, so that no hedge or retry hides a routing
-        decision. The omniscient router knows all queues, remaining execution times, requests in
-        transit and current speeds.
-        ramp: 100 servers run on machines with three times their allocation; background load takes
-        0 to 60%%. The load rises from 0.75 to 1.74 of the allocation (83%% of capacity).
-        inversions: adjacent routers in the ranking random, weighted, c3, prequal, hot_cold whose
-        p99 in the last step (5 seeds) is out of order by more than their confidence intervals.
-        All allocations are equal, so weighted behaves like random.
-        regions: three regions of 10 servers, 120 ms apart. One gets 1.5 times its capacity, the
-        others 0.4. Reports p99 relative to the omniscient router.
-        wild: all routers, on random meshes of 3 to 12 nodes with random policies (zones, tiers,
-        security levels). Each node has a different, changing view of holders, reachability,
-        relays and members. The faults are kills, hangs, one-way cuts and packet loss.
-        """
+    The production routers, candidate selection, dispatch, budgets, outlier detection and
+    admission run in virtual time. Each experiment has its own JVM, and two run at a time.
+    Seeds start at %d. The scenarios are in io.rhizome.simulator.routing. Arrivals are Poisson
+    and execution times exponential. For each seed, all routers get the same requests,
+    execution times and interference. Failed requests count as slowest. Confidence intervals
+    are 95%% (Student's t, over seeds).
+    queueing: M/M/1 and M/M/4 at rho 0.9; random and two-choice routing among 100 servers,
+    with load data refreshed every 0, 10, 20 or 40 mean execution times; least-loaded routing
+    on the same data, compared with a uniformized Markov chain that shares no code with it.
+    disturbed: 100 servers with 4 workers, all entries, half of them at half speed. The mean
+    execution time is 100 ms and round trips take 0.5 ms. Background load takes 0 to 50%% of
+    each server, redrawn at exponential intervals with mean 10 s. The load is 70%% and 90%% of
+    the mean effective capacity. Each rival is tuned per load on the grid in BaselineRouters,
+    with a separate seed. Requests run at most once, so that no hedge or retry hides a routing
+    decision. The omniscient router knows all queues, remaining execution times, requests in
+    transit and current speeds.
+    ramp: 100 servers run on machines with three times their allocation; background load takes
+    0 to 60%%. The load rises from 0.75 to 1.74 of the allocation (83%% of capacity).
+    inversions: adjacent routers in the ranking random, weighted, c3, prequal, hot_cold whose
+    p99 in the last step (5 seeds) is out of order by more than their confidence intervals.
+    All allocations are equal, so weighted behaves like random.
+    regions: three regions of 10 servers, 120 ms apart. One gets 1.5 times its capacity, the
+    others 0.4. Reports p99 relative to the omniscient router.
+    wild: all routers, on random meshes of 3 to 12 nodes with random policies (zones, tiers,
+    security levels). Each node has a different, changing view of holders, reachability,
+    relays and members. The faults are kills, hangs, one-way cuts and packet loss.
+    """
         .formatted(scale.seed())
         .lines()
         .toList();

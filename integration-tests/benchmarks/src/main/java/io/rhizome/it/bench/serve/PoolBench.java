@@ -40,13 +40,12 @@ public final class PoolBench extends MeshBenchmark<MeshRow.Mesh> {
             Stream.of("spread", "library", "unequal", "mixed", "wide")
                 .map(row -> found.reported(row, row + ".ratio")),
             Stream.of("failed", "wrong", "ejected")
-                .map(
-                    count ->
-                        found.none(
-                            count,
-                            PoolRow.ALL.stream()
-                                .map(row -> row.name() + "." + count)
-                                .toArray(String[]::new))))
+                .map(count ->
+                    found.none(
+                        count,
+                        PoolRow.ALL.stream()
+                            .map(row -> row.name() + "." + count)
+                            .toArray(String[]::new))))
         .toList();
   }
 

@@ -58,13 +58,12 @@ final class PoolMesh implements MeshRow.Workload {
   static PoolMesh startWithQuotas(Checkout checkout, int nodes, double cores)
       throws IOException, InterruptedException {
     LocalMesh mesh = LocalMesh.create(checkout, nodes, "a");
-    return mesh.setUp(
-        () -> {
-          for (NodeProcess node : mesh.nodes()) {
-            node.runWithin(mesh.own(ControlGroup.ofCores(cores)).command());
-          }
-          return new PoolMesh(mesh);
-        });
+    return mesh.setUp(() -> {
+      for (NodeProcess node : mesh.nodes()) {
+        node.runWithin(mesh.own(ControlGroup.ofCores(cores)).command());
+      }
+      return new PoolMesh(mesh);
+    });
   }
 
   /** Sends later requests to this port instead of the first node's. */

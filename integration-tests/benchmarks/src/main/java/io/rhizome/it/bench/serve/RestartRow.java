@@ -52,11 +52,11 @@ final class RestartRow implements MeshRow<PoolMesh> {
   @Override
   public List<String> method(Scale scale) {
     return """
-        %d nodes with %.1f cores each get %s a request, through `rhizome connect`.
-        Their capacity is the best of %d turns of %d s with %d clients. Requests then arrive at half that
-        rate, in an open loop and without retries. Each node gets SIGTERM and starts again, as soon as
-        the one before has said `ready:`. The load begins one turn earlier, and ends one turn later.
-        """
+    %d nodes with %.1f cores each get %s a request, through `rhizome connect`.
+    Their capacity is the best of %d turns of %d s with %d clients. Requests then arrive at half that
+    rate, in an open loop and without retries. Each node gets SIGTERM and starts again, as soon as
+    the one before has said `ready:`. The load begins one turn earlier, and ends one turn later.
+    """
         .formatted(
             NODES,
             CORES,

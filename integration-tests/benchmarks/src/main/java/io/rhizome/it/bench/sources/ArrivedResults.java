@@ -39,10 +39,8 @@ final class ArrivedResults {
     // The death of a camera is a message too, and no result.
     return messages.get().stream()
         .filter(line -> !line.at("/message/event").asText().equals("down"))
-        .map(
-            line ->
-                new Arrival(
-                    Math.round(1000 * line.path("arrival").asDouble()), line.path("message")))
+        .map(line ->
+            new Arrival(Math.round(1000 * line.path("arrival").asDouble()), line.path("message")))
         .toList();
   }
 

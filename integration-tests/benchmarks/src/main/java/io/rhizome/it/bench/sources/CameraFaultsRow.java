@@ -23,10 +23,10 @@ final class CameraFaultsRow implements SourcesRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        A camera's server is suspended for %d s and then restarted. It is restarted once more. Then
-        the pipeline's node is killed. Each time runs from the restart or the kill until the sink has
-        the result of a new frame.
-        """
+    A camera's server is suspended for %d s and then restarted. It is restarted once more. Then
+    the pipeline's node is killed. Each time runs from the restart or the kill until the sink has
+    the result of a new frame.
+    """
         .formatted(FREEZE.toSeconds())
         .lines()
         .toList();

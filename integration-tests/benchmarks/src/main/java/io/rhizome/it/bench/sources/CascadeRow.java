@@ -28,11 +28,11 @@ final class CascadeRow implements SourcesRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        A client in the plant sends the 360 held-out digits as PNG, one after the other: to a linear
-        model in the plant, to the CNN in the cloud, and to a cascade that escalates scores below 0.9.
-        accuracy_gap is in points. uplink_share compares all IP bytes on the plant's uplink, in both
-        directions and with the mesh's own traffic.
-        """
+    A client in the plant sends the 360 held-out digits as PNG, one after the other: to a linear
+    model in the plant, to the CNN in the cloud, and to a cascade that escalates scores below 0.9.
+    accuracy_gap is in points. uplink_share compares all IP bytes on the plant's uplink, in both
+    directions and with the mesh's own traffic.
+    """
         .lines()
         .toList();
   }

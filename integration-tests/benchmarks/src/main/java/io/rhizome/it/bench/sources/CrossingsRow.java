@@ -38,11 +38,11 @@ final class CrossingsRow implements SourcesRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        In a made video, %d squares cross a line in pairs, side by side or against each other, and
-        one stands on it. One pipeline counts them, and another sends a result for each frame. Then
-        a camera shows the video, and the owner is killed. count_err: the error of each direction's
-        count, plus repeated objects, plus the camera's crossings that did not happen.
-        """
+    In a made video, %d squares cross a line in pairs, side by side or against each other, and
+    one stands on it. One pipeline counts them, and another sends a result for each frame. Then
+    a camera shows the video, and the owner is killed. count_err: the error of each direction's
+    count, plus repeated objects, plus the camera's crossings that did not happen.
+    """
         .formatted(OBJECTS)
         .lines()
         .toList();

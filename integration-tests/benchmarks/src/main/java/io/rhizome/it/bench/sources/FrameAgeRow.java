@@ -36,11 +36,11 @@ final class FrameAgeRow implements SourcesRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        A camera sends %d frames a second to a model of %d ms. Each frame shows the time, so a result's
-        age runs from before the camera's encoder to the sink's subscriber. After %d s, ages are
-        taken for as long again. memory_ratio: the resident memory of the node and its ffmpeg at the
-        end of that time, over that at its start.
-        """
+    A camera sends %d frames a second to a model of %d ms. Each frame shows the time, so a result's
+    age runs from before the camera's encoder to the sink's subscriber. After %d s, ages are
+    taken for as long again. memory_ratio: the resident memory of the node and its ffmpeg at the
+    end of that time, over that at its start.
+    """
         .formatted(FPS, RUN_MILLIS, window(scale).toSeconds())
         .lines()
         .toList();

@@ -34,13 +34,13 @@ final class FrameCostRow implements SourcesRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        A pipeline and a Python loop each take %d frames a second from one camera of 1280 by 720 pixels
-        at 10 frames a second, at the same time. The detector has the layers of YOLOv8n, unless
-        %s names another YOLO file of 640 pixels. The node has the shipped compilers.
-        After %d s of warming up, both are measured for %d s, each with its ffmpeg. ratio: of all their
-        CPU time for each result. memory_ratio: of their resident memory at the end, less the node's
-        before it had the model.
-        """
+    A pipeline and a Python loop each take %d frames a second from one camera of 1280 by 720 pixels
+    at 10 frames a second, at the same time. The detector has the layers of YOLOv8n, unless
+    %s names another YOLO file of 640 pixels. The node has the shipped compilers.
+    After %d s of warming up, both are measured for %d s, each with its ffmpeg. ratio: of all their
+    CPU time for each result. memory_ratio: of their resident memory at the end, less the node's
+    before it had the model.
+    """
         .formatted(FPS, DETECTOR_VARIABLE, warmUp(scale).toSeconds(), measured(scale).toSeconds())
         .lines()
         .toList();

@@ -28,10 +28,10 @@ final class MessagesRow implements SourcesRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        %d numbered messages at QoS 1 pass an echo model, to a broker in the cloud. The pipeline's
-        node is killed amid the first half. Once the other has taken over, the sink stops for %d s.
-        Meanwhile the second half is published, the source's broker restarts, and the node returns.
-        """
+    %d numbered messages at QoS 1 pass an echo model, to a broker in the cloud. The pipeline's
+    node is killed amid the first half. Once the other has taken over, the sink stops for %d s.
+    Meanwhile the second half is published, the source's broker restarts, and the node returns.
+    """
         .formatted(MESSAGES, sinkAbsence(scale).toSeconds())
         .lines()
         .toList();

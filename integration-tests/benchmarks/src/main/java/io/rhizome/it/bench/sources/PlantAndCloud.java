@@ -49,13 +49,12 @@ public final class PlantAndCloud implements MeshRow.Workload {
               }
               return hosts;
             });
-    return mesh.setUp(
-        () -> {
-          mesh.setEnvironment("RHIZOME_SECRET_CAMERA", RtspCamera.PASSWORD);
-          mesh.startAll();
-          mesh.awaitMembers();
-          return new PlantAndCloud(mesh);
-        });
+    return mesh.setUp(() -> {
+      mesh.setEnvironment("RHIZOME_SECRET_CAMERA", RtspCamera.PASSWORD);
+      mesh.startAll();
+      mesh.awaitMembers();
+      return new PlantAndCloud(mesh);
+    });
   }
 
   Checkout checkout() {

@@ -35,11 +35,11 @@ public final class SourcesBench extends MeshBenchmark<PlantAndCloud> {
   @Override
   protected List<String> introduction() {
     return """
-        A plant with one or two nodes and a cloud with one are network namespaces, each 10 ms from the
-        core at 20 Mbit/s. Brokers are Mosquitto, and cameras are MediaMTX with H.264. Nodes use the C1
-        compiler. The last three rows run at the same time, each on its own mesh. A quick run
-        shortens the waits, so it gives no verdict. Rows:
-        """
+    A plant with one or two nodes and a cloud with one are network namespaces, each 10 ms from the
+    core at 20 Mbit/s. Brokers are Mosquitto, and cameras are MediaMTX with H.264. Nodes use the C1
+    compiler. The last three rows run at the same time, each on its own mesh. A quick run
+    shortens the waits, so it gives no verdict. Rows:
+    """
         .lines()
         .toList();
   }

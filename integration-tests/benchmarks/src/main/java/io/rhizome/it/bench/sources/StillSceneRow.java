@@ -32,10 +32,10 @@ final class StillSceneRow implements SourcesRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        A made video of %d minutes has noise, and a date and a time that ffmpeg writes into it. Once a
-        minute a square appears for 8 s, one of them under the clock. The pipeline has no mask.
-        share: the frames that ran, those of the squares included, over all frames.
-        """
+    A made video of %d minutes has noise, and a date and a time that ffmpeg writes into it. Once a
+    minute a square appears for 8 s, one of them under the clock. The pipeline has no mask.
+    share: the frames that ran, those of the squares included, over all frames.
+    """
         .formatted(PLACES.size())
         .lines()
         .toList();

@@ -23,10 +23,10 @@ final class TrackingRow implements SourcesRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        The tracker and ByteTrack of the package trackers, each with its defaults, get the detections
-        of the sequences in %s, at the full rate and at 5 frames a second. Each gives a
-        box its id as the frame comes. motmetrics scores the IDF1 of all sequences together.
-        """
+    The tracker and ByteTrack of the package trackers, each with its defaults, get the detections
+    of the sequences in %s, at the full rate and at 5 frames a second. Each gives a
+    box its id as the frame comes. motmetrics scores the IDF1 of all sequences together.
+    """
         .formatted(FOLDER_VARIABLE)
         .lines()
         .toList();

@@ -24,10 +24,10 @@ final class UplinkCutRow implements SourcesRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        A camera's 5 results a second go to a broker in the plant and one in the cloud. The uplink
-        is cut for %d s. local_gap_s: the longest time without a local result. lost: the local
-        results that the cloud still lacks %d s after the cut.
-        """
+    A camera's 5 results a second go to a broker in the plant and one in the cloud. The uplink
+    is cut for %d s. local_gap_s: the longest time without a local result. lost: the local
+    results that the cloud still lacks %d s after the cut.
+    """
         .formatted(outage(scale).toSeconds(), DELIVERY_LIMIT.toSeconds())
         .lines()
         .toList();

@@ -43,12 +43,11 @@ record FaultTimeline(List<Event.Fault> faults) {
     String link = Impact.link(one, other);
     return felt.stream()
         .map(Event.Fault::impact)
-        .noneMatch(
-            impact ->
-                impact.has(Impact.Effect.DOWN, one)
-                    || impact.has(Impact.Effect.DOWN, other)
-                    || impact.severedLinks().contains(link)
-                    || (impact.brokenLinks().contains(link) && felt.size() > 1));
+        .noneMatch(impact ->
+            impact.has(Impact.Effect.DOWN, one)
+                || impact.has(Impact.Effect.DOWN, other)
+                || impact.severedLinks().contains(link)
+                || (impact.brokenLinks().contains(link) && felt.size() > 1));
   }
 
   /**

@@ -48,10 +48,9 @@ final class Faults {
           .path("problems")
           .valueStream()
           .filter(problem -> kinds.contains(problem.path("kind").asText()))
-          .filter(
-              problem ->
-                  problem.path("subject").asText().contains(name)
-                      || problem.path("summary").asText().contains(name))
+          .filter(problem ->
+              problem.path("subject").asText().contains(name)
+                  || problem.path("summary").asText().contains(name))
           .findFirst();
     }
   }

@@ -168,16 +168,12 @@ final class HistoryChecks {
     reads.stream()
         .filter(earlier -> earlier.host().equals(host) && earlier.version() > read.version())
         .filter(earlier -> binds.test(earlier.endMillis()))
-        .filter(
-            earlier ->
-                earlier.votes()
-                    || !timeline.wasKilledNear(host, earlier.endMillis(), UNSAVED_MILLIS))
+        .filter(earlier ->
+            earlier.votes() || !timeline.wasKilledNear(host, earlier.endMillis(), UNSAVED_MILLIS))
         .findFirst()
-        .ifPresent(
-            earlier ->
-                violate(
-                    Invariant.MONOTONIC_POLICY.text(),
-                    describe(read) + " after " + describe(earlier)));
+        .ifPresent(earlier ->
+            violate(
+                Invariant.MONOTONIC_POLICY.text(), describe(read) + " after " + describe(earlier)));
     writes.stream()
         .filter(write -> write.host().equals(host))
         .filter(write -> write.version() > read.version() && binds.test(write.endMillis()))
@@ -228,9 +224,8 @@ final class HistoryChecks {
   private boolean wroteBetween(Event.FailedWrite first, Event.FailedWrite second) {
     return writes.stream()
         .filter(write -> write.host().equals(first.host()))
-        .anyMatch(
-            write ->
-                write.endMillis() > first.endMillis() && write.endMillis() < second.endMillis());
+        .anyMatch(write ->
+            write.endMillis() > first.endMillis() && write.endMillis() < second.endMillis());
   }
 
   private void checkLogs() {

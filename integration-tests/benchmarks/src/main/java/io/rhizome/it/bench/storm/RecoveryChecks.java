@@ -163,10 +163,8 @@ final class RecoveryChecks {
     String outsider = mesh.node(Layout.BEHIND_NAT).process().key().id().toString();
     return listModels(Layout.BEHIND_NAT).stream()
         .filter(model -> model.getName().equals(Layout.PLACED_MODEL))
-        .filter(
-            model ->
-                model.getStoredOnList().contains(outsider)
-                    || model.getReadyOnList().contains(outsider))
+        .filter(model ->
+            model.getStoredOnList().contains(outsider) || model.getReadyOnList().contains(outsider))
         .map(model -> Layout.BEHIND_NAT + " has version " + model.getVersion())
         .toList();
   }

@@ -41,15 +41,15 @@ public final class SoakBench extends RowBenchmark {
   @Override
   public List<String> method() {
     return """
-        steady: the seven nodes and the workload of a real storm run for %d minutes, without faults
-          and all with this build. Each node is sampled %d times: its live heap after a full
-          collection, resident memory with the whole heap touched, threads, open files, and the
-          blocks of its directory. A ratio is the median of the last quarter over that of the second,
-          at the node where it is highest. Five stores fill too slowly for that: the disk's ratio
-          leaves them out, and each has a budget for its highest sample at any node.
-          violations: as in a storm. A quick run ends while the
-          nodes still warm up, so it gives no verdict.
-        """
+    steady: the seven nodes and the workload of a real storm run for %d minutes, without faults
+      and all with this build. Each node is sampled %d times: its live heap after a full
+      collection, resident memory with the whole heap touched, threads, open files, and the
+      blocks of its directory. A ratio is the median of the last quarter over that of the second,
+      at the node where it is highest. Five stores fill too slowly for that: the disk's ratio
+      leaves them out, and each has a budget for its highest sample at any node.
+      violations: as in a storm. A quick run ends while the
+      nodes still warm up, so it gives no verdict.
+    """
         .formatted(length().toMinutes(), samples())
         .lines()
         .toList();

@@ -50,15 +50,15 @@ public final class StormBench extends RowBenchmark {
   @Override
   public List<String> method() {
     return """
-        virtual: deploy/storm runs %,d seeds from first_seed on, each for ten virtual minutes on the mesh that it chooses.
-          repeatable: a seed gives the same history twice. daemon_share: the lines of the daemon
-          that ran. speedup: virtual over real time.
-        real: %d times, seven node processes at four sites get %d minutes of faults, from first_seed on.
-          One node is behind a NAT, three share a job store, and with an odd seed two run the last release. Clients send
-          tensors, chats, jobs and MQTT messages, while operators write policy, revoke keys and roll
-          out a version. Processes, links, disks, clocks, engines, the broker and the webhook fail,
-          alone and in pairs. real_violations: the broken invariants, during the faults and after.
-        """
+    virtual: deploy/storm runs %,d seeds from first_seed on, each for ten virtual minutes on the mesh that it chooses.
+      repeatable: a seed gives the same history twice. daemon_share: the lines of the daemon
+      that ran. speedup: virtual over real time.
+    real: %d times, seven node processes at four sites get %d minutes of faults, from first_seed on.
+      One node is behind a NAT, three share a job store, and with an odd seed two run the last release. Clients send
+      tensors, chats, jobs and MQTT messages, while operators write policy, revoke keys and roll
+      out a version. Processes, links, disks, clocks, engines, the broker and the webhook fail,
+      alone and in pairs. real_violations: the broken invariants, during the faults and after.
+    """
         .formatted(playedSeeds, realStorms(), realLength().toMinutes())
         .lines()
         .toList();

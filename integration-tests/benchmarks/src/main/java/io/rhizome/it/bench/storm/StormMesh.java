@@ -65,11 +65,10 @@ final class StormMesh implements AutoCloseable {
   static Optional<String> missing(Purpose purpose) throws IOException, InterruptedException {
     Optional<String> missing =
         WanBed.missing()
-            .or(
-                () ->
-                    ProgramHost.missing("mosquitto", "mosquitto_pub", "openssl").stream()
-                        .findFirst()
-                        .map(program -> program + " is not installed"));
+            .or(() ->
+                ProgramHost.missing("mosquitto", "mosquitto_pub", "openssl").stream()
+                    .findFirst()
+                    .map(program -> program + " is not installed"));
     if (missing.isPresent() || purpose == Purpose.SOAK) {
       return missing;
     }

@@ -73,14 +73,13 @@ final class Trial {
             .collect(
                 Collectors.groupingBy(
                     Event.Violation::invariant, TreeMap::new, Collectors.toList()));
-    byInvariant.forEach(
-        (invariant, cases) -> {
-          System.out.printf("  VIOLATED %d times: %s%n", cases.size(), invariant);
-          cases.stream()
-              .limit(SHOWN_OF_AN_INVARIANT)
-              .map(Event.Violation::evidence)
-              .map(text -> text.substring(0, Math.min(text.length(), SHOWN_CHARS)))
-              .forEach(text -> System.out.println("    " + text));
-        });
+    byInvariant.forEach((invariant, cases) -> {
+      System.out.printf("  VIOLATED %d times: %s%n", cases.size(), invariant);
+      cases.stream()
+          .limit(SHOWN_OF_AN_INVARIANT)
+          .map(Event.Violation::evidence)
+          .map(text -> text.substring(0, Math.min(text.length(), SHOWN_CHARS)))
+          .forEach(text -> System.out.println("    " + text));
+    });
   }
 }

@@ -41,18 +41,15 @@ final class ChatBurst {
     return client
         .open(port, request)
         .ended()
-        .thenCompose(
-            chat -> {
-              if (chat.ending() == Chat.Ending.ERROR
-                  && chat.tokens() == 0
-                  && attempt < MAX_ATTEMPTS) {
-                return CompletableFuture.completedFuture(attempt + 1)
-                    .thenComposeAsync(
-                        next -> ask(client, port, request, startNanos, next), AFTER_PAUSE);
-              }
-              long firstNanos = RivalRow.completed(chat).startNanos() + chat.firstTokenNanos();
-              return CompletableFuture.completedFuture(
-                  new Answer(chat.tokens(), firstNanos - startNanos, attempt));
-            });
+        .thenCompose(chat -> {
+          if (chat.ending() == Chat.Ending.ERROR && chat.tokens() == 0 && attempt < MAX_ATTEMPTS) {
+            return CompletableFuture.completedFuture(attempt + 1)
+                .thenComposeAsync(
+                    next -> ask(client, port, request, startNanos, next), AFTER_PAUSE);
+          }
+          long firstNanos = RivalRow.completed(chat).startNanos() + chat.firstTokenNanos();
+          return CompletableFuture.completedFuture(
+              new Answer(chat.tokens(), firstNanos - startNanos, attempt));
+        });
   }
 }

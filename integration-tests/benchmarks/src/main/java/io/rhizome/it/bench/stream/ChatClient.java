@@ -69,15 +69,14 @@ final class ChatClient implements AutoCloseable {
             .handler(new Pipeline(free))
             .connect(BenchEventLoops.loopback(port));
     var unused =
-        connecting.addListener(
-            done -> {
-              if (done.isSuccess()) {
-                send(connecting.channel(), body, chat);
-              } else {
-                chat.fail(String.valueOf(done.cause()));
-                chat.end();
-              }
-            });
+        connecting.addListener(done -> {
+          if (done.isSuccess()) {
+            send(connecting.channel(), body, chat);
+          } else {
+            chat.fail(String.valueOf(done.cause()));
+            chat.end();
+          }
+        });
   }
 
   private static void send(Channel channel, byte[] body, Chat chat) {

@@ -42,11 +42,11 @@ final class ContinuedRow implements StreamRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        %d streams at two engines, three times. In their middle the busier engine is killed, its node is
-        frozen, or the entry of `rhizome connect` is killed. failed: answers with an error, a wrong text,
-        two ids or a wrong usage. pause_ratio: one stream's longest pause after a kill, less 100 ms, over
-        the other engine's own time to a first token for a prompt of that length; the median of %d kills.
-        """
+    %d streams at two engines, three times. In their middle the busier engine is killed, its node is
+    frozen, or the entry of `rhizome connect` is killed. failed: answers with an error, a wrong text,
+    two ids or a wrong usage. pause_ratio: one stream's longest pause after a kill, less 100 ms, over
+    the other engine's own time to a first token for a prompt of that length; the median of %d kills.
+    """
         .formatted(BrokenStreams.STREAMS, kills(scale))
         .lines()
         .toList();

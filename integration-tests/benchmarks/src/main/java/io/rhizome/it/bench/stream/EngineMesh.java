@@ -42,12 +42,11 @@ final class EngineMesh implements MeshRow.Workload {
 
   static EngineMesh start(Checkout checkout) throws IOException, InterruptedException {
     LocalMesh mesh = LocalMesh.create(checkout, NODES);
-    return mesh.setUp(
-        () -> {
-          mesh.startAll();
-          mesh.awaitMembers();
-          return new EngineMesh(mesh);
-        });
+    return mesh.setUp(() -> {
+      mesh.startAll();
+      mesh.awaitMembers();
+      return new EngineMesh(mesh);
+    });
   }
 
   /** A client for all rows. */
@@ -83,13 +82,12 @@ final class EngineMesh implements MeshRow.Workload {
       HttpRequest request = HttpRequest.newBuilder(explain).build();
       Awaitility.await("all holders of " + model + " at node " + i)
           .atMost(LIMIT)
-          .until(
-              () ->
-                  new ObjectMapper()
-                          .readTree(http.send(request, BodyHandlers.ofString()).body())
-                          .path("holders")
-                          .size()
-                      == urls.size());
+          .until(() ->
+              new ObjectMapper()
+                      .readTree(http.send(request, BodyHandlers.ofString()).body())
+                      .path("holders")
+                      .size()
+                  == urls.size());
     }
   }
 

@@ -35,10 +35,9 @@ public final class EngineReplay {
     try (EngineMesh mesh = EngineMesh.start(checkout)) {
       List<String> routes =
           routers.stream()
-              .map(
-                  router ->
-                      "{kind: Route, name: %s, spec: {models: %s, router: {name: %s}}}"
-                          .formatted(router.replace('_', '-'), router, router))
+              .map(router ->
+                  "{kind: Route, name: %s, spec: {models: %s, router: {name: %s}}}"
+                      .formatted(router.replace('_', '-'), router, router))
               .toList();
       Path file =
           Files.writeString(

@@ -91,13 +91,12 @@ final class TraceRow implements StreamRow {
     return TraceFile.read(file, null, Map.of(), System.err::println)
         .tell(System.err::println)
         .stream()
-        .map(
-            request ->
-                new TraceRequest(
-                    request.nanos() / 1_000_000,
-                    request.inputTokens(),
-                    request.outputTokens(),
-                    request.blocks()))
+        .map(request ->
+            new TraceRequest(
+                request.nanos() / 1_000_000,
+                request.inputTokens(),
+                request.outputTokens(),
+                request.blocks()))
         .toList();
   }
 }

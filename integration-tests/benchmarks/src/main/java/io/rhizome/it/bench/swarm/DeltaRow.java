@@ -24,10 +24,10 @@ final class DeltaRow implements SwarmRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        c1 has the model of the rows above. It loads one with 1% changed in one place, and one with
-        1,000 bytes inserted. A share is the payload that it fetches / the file's size.
-        needless_bytes: payload beyond the chunks that differ.
-        """
+    c1 has the model of the rows above. It loads one with 1% changed in one place, and one with
+    1,000 bytes inserted. A share is the payload that it fetches / the file's size.
+    needless_bytes: payload beyond the chunks that differ.
+    """
         .lines()
         .toList();
   }

@@ -29,11 +29,11 @@ final class LoopbackRow implements SwarmRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        A node fetches a TorchScript model padded to %d MB from another, after two of a tenth of
-        that size. The reference copies the same file through a JDK TLS socket, computes its SHA-256
-        and forces it to disk. rate_ratio: its time / the time until the node has the file verified
-        and on disk. cpu_s_per_gb: of both nodes. memory_growth_mb: of the fetching process.
-        """
+    A node fetches a TorchScript model padded to %d MB from another, after two of a tenth of
+    that size. The reference copies the same file through a JDK TLS socket, computes its SHA-256
+    and forces it to disk. rate_ratio: its time / the time until the node has the file verified
+    and on disk. cpu_s_per_gb: of both nodes. memory_growth_mb: of the fetching process.
+    """
         .formatted(bytes(scale) / 1_000_000)
         .lines()
         .toList();

@@ -17,10 +17,10 @@ final class SimulatedSwarmRow implements SwarmRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        In virtual time, %d chunks of 1.1 MB go to %d sites of %d nodes. The source has 100 Mbit/s,
-        and the sites have 100 to 400 Mbit/s and 5 to 60 ms to the core. A tenth of the nodes die
-        meanwhile. The ratios are the survivors' times / the fluid bound.
-        """
+    In virtual time, %d chunks of 1.1 MB go to %d sites of %d nodes. The source has 100 Mbit/s,
+    and the sites have 100 to 400 Mbit/s and 5 to 60 ms to the core. A tenth of the nodes die
+    meanwhile. The ratios are the survivors' times / the fluid bound.
+    """
         .formatted(
             experiment(scale).chunks(), experiment(scale).sites(), experiment(scale).nodesInASite())
         .lines()

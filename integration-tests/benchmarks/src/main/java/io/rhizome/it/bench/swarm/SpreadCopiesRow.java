@@ -17,9 +17,9 @@ final class SpreadCopiesRow implements SwarmRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        IP bytes out of a, into b and into c / IP bytes of the plain TCP copy. The traffic of the
-        idle mesh and the small requests is subtracted. TLS, calls and acknowledgements count.
-        """
+    IP bytes out of a, into b and into c / IP bytes of the plain TCP copy. The traffic of the
+    idle mesh and the small requests is subtracted. TLS, calls and acknowledgements count.
+    """
         .lines()
         .toList();
   }

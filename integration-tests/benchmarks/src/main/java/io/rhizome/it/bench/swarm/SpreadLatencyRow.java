@@ -17,9 +17,9 @@ final class SpreadLatencyRow implements SwarmRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Clients at b1 and b2 call a timer model of 10 ms on a2, with pauses of 50 ms.
-        p95_added_ms: the 95th percentile during the transfer minus that before it.
-        """
+    Clients at b1 and b2 call a timer model of 10 ms on a2, with pauses of 50 ms.
+    p95_added_ms: the 95th percentile during the transfer minus that before it.
+    """
         .lines()
         .toList();
   }

@@ -18,10 +18,10 @@ final class SpreadTimeRow implements SwarmRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        ratio: time until the last node has the file verified and on disk / time of a plain TCP copy
-        from a1 to c1. torrent_ratio: the same time / that of aria2c on the same hosts, with pieces
-        of 256 KiB and a tracker on a1.
-        """
+    ratio: time until the last node has the file verified and on disk / time of a plain TCP copy
+    from a1 to c1. torrent_ratio: the same time / that of aria2c on the same hosts, with pieces
+    of 256 KiB and a tracker on a1.
+    """
         .lines()
         .toList();
   }

@@ -31,12 +31,12 @@ public final class SwarmBench extends MeshBenchmark<SwarmMesh> {
   @Override
   protected List<String> introduction() {
     return """
-        The first five rows share one mesh. Sites a, b and c have two nodes each (a1, a2 and so on),
-        10, 40 and 120 ms from the core, with 20 Mbit/s each way and a queue of 100 ms. Nodes use
-        the C1 compiler. A model is an ONNX file padded with %d MB of random bytes, and is pushed to
-        a1. time, copies and latency read one transfer to the five other nodes, which follows a
-        warm-up with a quarter of the size. A quick run has smaller files, and gives no verdict. Rows:
-        """
+    The first five rows share one mesh. Sites a, b and c have two nodes each (a1, a2 and so on),
+    10, 40 and 120 ms from the core, with 20 Mbit/s each way and a queue of 100 ms. Nodes use
+    the C1 compiler. A model is an ONNX file padded with %d MB of random bytes, and is pushed to
+    a1. time, copies and latency read one transfer to the five other nodes, which follows a
+    warm-up with a quarter of the size. A quick run has smaller files, and gives no verdict. Rows:
+    """
         .formatted(SwarmMesh.paddingBytes(scale) / 1_000_000)
         .lines()
         .toList();

@@ -27,10 +27,10 @@ final class SwarmFaultsRow implements SwarmRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        The nodes of b and c fetch a model, and a1 is killed once each chunk is on one of their
-        disks. Then five nodes fetch another, and b1 is killed at half and restarted. All must
-        finish. The chunks are the payload that all nodes got beyond one copy each, in MiB.
-        """
+    The nodes of b and c fetch a model, and a1 is killed once each chunk is on one of their
+    disks. Then five nodes fetch another, and b1 is killed at half and restarted. All must
+    finish. The chunks are the payload that all nodes got beyond one copy each, in MiB.
+    """
         .lines()
         .toList();
   }

@@ -102,16 +102,14 @@ final class DriftSimulation {
           nodes
               .get(random.nextInt(nodes.size()))
               .addRequest(SUBJECT, false, minute * Minutes.MILLIS);
-      FEATURES.forEach(
-          (name, value) ->
-              sums.addNumber(name, value.applyAsDouble(random) + (name.equals(shifted) ? 1 : 0)));
+      FEATURES.forEach((name, value) ->
+          sums.addNumber(name, value.applyAsDouble(random) + (name.equals(shifted) ? 1 : 0)));
       sums.addLabel("label", (long) (2 * random.nextExponential()), "");
     }
     site.onReports(
         nodes.stream()
-            .map(
-                node ->
-                    Report.newBuilder().setMinute(minute).addAllDriftSamples(node.take()).build())
+            .map(node ->
+                Report.newBuilder().setMinute(minute).addAllDriftSamples(node.take()).build())
             .toList(),
         (minute + 1) * Minutes.MILLIS);
     return site.statuses(++minute * Minutes.MILLIS).stream()

@@ -36,10 +36,9 @@ record OutageRecords(
     long whole =
         reports
             .valueStream()
-            .filter(
-                report ->
-                    report.path("node_minutes").asInt()
-                        == NODES.getOrDefault(report.path("site").asText(), 0))
+            .filter(report ->
+                report.path("node_minutes").asInt()
+                    == NODES.getOrDefault(report.path("site").asText(), 0))
             .count();
     long counted = 0;
     for (JsonNode report : reports) {
@@ -70,10 +69,9 @@ record OutageRecords(
             Math.abs(
                 1
                     - events.stream()
-                        .filter(
-                            event ->
-                                event.path("observer_site").asText().equals(side)
-                                    && event.path("kind").asText().matches(kinds))
+                        .filter(event ->
+                            event.path("observer_site").asText().equals(side)
+                                && event.path("kind").asText().matches(kinds))
                         .count());
       }
     }

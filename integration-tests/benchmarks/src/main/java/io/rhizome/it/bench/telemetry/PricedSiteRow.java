@@ -31,10 +31,10 @@ final class PricedSiteRow implements TelemetryRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        ship's link has a price. ship serves %d requests, so that it has scores of drift. %d s after
-        it has no voter, all IP bytes on its uplink are counted for %d s, in both directions, and
-        scaled to 30 days.
-        """
+    ship's link has a price. ship serves %d requests, so that it has scores of drift. %d s after
+    it has no voter, all IP bytes on its uplink are counted for %d s, in both directions, and
+    scaled to 30 days.
+    """
         .formatted(REQUESTS, settling(scale).toSeconds(), window(scale).toSeconds())
         .lines()
         .toList();

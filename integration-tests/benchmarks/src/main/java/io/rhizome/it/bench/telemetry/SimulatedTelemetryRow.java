@@ -18,13 +18,13 @@ final class SimulatedTelemetryRow implements TelemetryRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        p99_err: the worst of three regions of ten sites. bytes_per_s: the IP bytes of reports for
-        each of %d busy nodes, ten at a site. site_growth: the bytes across a site's border with 80
-        nodes / with 8, at the same load. Drift: %d seeds of a site of three nodes with 1 to 60
-        requests a minute, and eight features. drift_requests: the most from the shift of one feature
-        by one standard deviation to the problem, plus those of the two minutes until its alert.
-        false_alerts: in 100,000 requests for each seed.
-        """
+    p99_err: the worst of three regions of ten sites. bytes_per_s: the IP bytes of reports for
+    each of %d busy nodes, ten at a site. site_growth: the bytes across a site's border with 80
+    nodes / with 8, at the same load. Drift: %d seeds of a site of three nodes with 1 to 60
+    requests a minute, and eight features. drift_requests: the most from the shift of one feature
+    by one standard deviation to the problem, plus those of the two minutes until its alert.
+    false_alerts: in 100,000 requests for each seed.
+    """
         .formatted(10 * scale.of(100, 25), scale.of(20, 4))
         .lines()
         .toList();

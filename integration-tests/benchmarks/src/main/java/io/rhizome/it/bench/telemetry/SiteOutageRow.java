@@ -38,12 +38,12 @@ final class SiteOutageRow implements TelemetryRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        A client at each site sends two requests a second, and spans go to a collector at port. ship
-        is cut for %d s. Each side must send one alert, and later one resolution. Within three minutes
-        of the return, port must have each minute of both sites, each request, each side's events and
-        each span, all once. Then a node is killed, and, once its alert is pending, that alert's first
-        owner too. owner_killed_s: from the first kill to the alert.
-        """
+    A client at each site sends two requests a second, and spans go to a collector at port. ship
+    is cut for %d s. Each side must send one alert, and later one resolution. Within three minutes
+    of the return, port must have each minute of both sites, each request, each side's events and
+    each span, all once. Then a node is killed, and, once its alert is pending, that alert's first
+    owner too. owner_killed_s: from the first kill to the alert.
+    """
         .formatted(outage(scale).toSeconds())
         .lines()
         .toList();
@@ -112,13 +112,12 @@ final class SiteOutageRow implements TelemetryRow {
 
   private static long wrongResolutions(TelemetrySites sites) {
     return ALERTS.stream()
-        .mapToLong(
-            kind ->
-                Math.abs(
-                    1
-                        - sites.inbox.notices.stream()
-                            .filter(notice -> !notice.fires() && notice.kind().equals(kind))
-                            .count()))
+        .mapToLong(kind ->
+            Math.abs(
+                1
+                    - sites.inbox.notices.stream()
+                        .filter(notice -> !notice.fires() && notice.kind().equals(kind))
+                        .count()))
         .sum();
   }
 
@@ -126,12 +125,11 @@ final class SiteOutageRow implements TelemetryRow {
   private static double secondsToAlert(
       TelemetrySites sites, String kind, String subject, long sinceMillis) {
     return sites.inbox.notices.stream()
-        .filter(
-            notice ->
-                notice.fires()
-                    && notice.kind().equals(kind)
-                    && notice.subject().equals(subject)
-                    && notice.arrivedMillis() >= sinceMillis)
+        .filter(notice ->
+            notice.fires()
+                && notice.kind().equals(kind)
+                && notice.subject().equals(subject)
+                && notice.arrivedMillis() >= sinceMillis)
         .mapToDouble(notice -> (notice.arrivedMillis() - sinceMillis) / 1e3)
         .findFirst()
         .orElse(Double.NaN);

@@ -28,11 +28,11 @@ public final class TelemetryBench extends MeshBenchmark<TelemetrySites> {
   @Override
   protected List<String> introduction() {
     return """
-        outage and idle each have a region of two sites in network namespaces: port with three nodes
-        and ship with two, 100 ms apart, with TLS and API keys. One Receiver turns on the default
-        alerts. It is a webhook that each host reaches by a path of its own. Nodes use the C1
-        compiler. All rows run at the same time. A quick run gives no verdict. Rows:
-        """
+    outage and idle each have a region of two sites in network namespaces: port with three nodes
+    and ship with two, 100 ms apart, with TLS and API keys. One Receiver turns on the default
+    alerts. It is a webhook that each host reaches by a path of its own. Nodes use the C1
+    compiler. All rows run at the same time. A quick run gives no verdict. Rows:
+    """
         .lines()
         .toList();
   }

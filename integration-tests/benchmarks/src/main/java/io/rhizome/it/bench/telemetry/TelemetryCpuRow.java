@@ -44,12 +44,12 @@ final class TelemetryCpuRow implements TelemetryRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Two single nodes serve digits in turn, up to %d requests a second each, for %d s after a
-        warm-up. One has the defaults and a Receiver. The other has no Receiver and telemetry.drift
-        off; reports cannot be turned off, so the time of all periodic tasks is subtracted. Neither
-        has tracing. share: the first's extra CPU time / the second's. threads_share: the part of
-        the first's time that periodic tasks took, such as reports, drift and alerts.
-        """
+    Two single nodes serve digits in turn, up to %d requests a second each, for %d s after a
+    warm-up. One has the defaults and a Receiver. The other has no Receiver and telemetry.drift
+    off; reports cannot be turned off, so the time of all periodic tasks is subtracted. Neither
+    has tracing. share: the first's extra CPU time / the second's. threads_share: the part of
+    the first's time that periodic tasks took, such as reports, drift and alerts.
+    """
         .formatted(REQUESTS_PER_SECOND, window(scale).toSeconds())
         .lines()
         .toList();

@@ -81,10 +81,8 @@ final class TelemetryInbox implements AutoCloseable {
     }
     spans.addAll(
         level.stream()
-            .map(
-                span ->
-                    new SpanIds(
-                        bytes(span, TRACE_ID), bytes(span, SPAN_ID), bytes(span, PARENT_ID)))
+            .map(span ->
+                new SpanIds(bytes(span, TRACE_ID), bytes(span, SPAN_ID), bytes(span, PARENT_ID)))
             .toList());
   }
 

@@ -22,10 +22,10 @@ final class BesideRow implements TiersRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        The same live requests arrive twice for %d s, at half of the plant's capacity. The second time, a
-        job with a backlog runs there too; its items take as long as a live request. ratio: p99 with the
-        job / without. items_per_s: the job's rate meanwhile.
-        """
+    The same live requests arrive twice for %d s, at half of the plant's capacity. The second time, a
+    job with a backlog runs there too; its items take as long as a live request. ratio: p99 with the
+    job / without. items_per_s: the job's rate meanwhile.
+    """
         .formatted(length(scale).toSeconds())
         .lines()
         .toList();

@@ -23,11 +23,11 @@ final class BurstRow implements TiersRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        For %d s, live requests arrive at three times the plant's capacity, which the region has room for.
-        early_cloud: those that a cloud answers. Then the load falls to half of the capacity. return_s: the
-        time until the first of %d requests in a row that the plant answers. Last, for %d s, the load is
-        seven times the capacity, 1.4 times that of plant and region. flood_cloud: answers of the clouds.
-        """
+    For %d s, live requests arrive at three times the plant's capacity, which the region has room for.
+    early_cloud: those that a cloud answers. Then the load falls to half of the capacity. return_s: the
+    time until the first of %d requests in a row that the plant answers. Last, for %d s, the load is
+    seven times the capacity, 1.4 times that of plant and region. flood_cloud: answers of the clouds.
+    """
         .formatted(BURST.toSeconds(), IN_A_ROW, FLOOD.toSeconds())
         .lines()
         .toList();

@@ -33,15 +33,15 @@ final class CostRow implements TiersRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Jobs of %s items run under four price lists: free links and a plant that is 100 times
-        dearer than a cloud; equal links; links whose prices favour another site for each size; and a
-        cheapest plant. Each job has a model of its own, with a file of 2 MB, that only the plant has. An item
-        takes %d ms, and it and its result have 2 kB each. A dry run precedes each job. The bill is
-        computed from the sites that answered. ratio: the bill / the lowest of all divisions of the items
-        among the sites. estimate_err, bill_err: how far the dry run's estimate and the job's own bill are
-        from it. Each is the worst of the twelve jobs. release_s: from the end of the last job until only
-        the plant has these models loaded.
-        """
+    Jobs of %s items run under four price lists: free links and a plant that is 100 times
+    dearer than a cloud; equal links; links whose prices favour another site for each size; and a
+    cheapest plant. Each job has a model of its own, with a file of 2 MB, that only the plant has. An item
+    takes %d ms, and it and its result have 2 kB each. A dry run precedes each job. The bill is
+    computed from the sites that answered. ratio: the bill / the lowest of all divisions of the items
+    among the sites. estimate_err, bill_err: how far the dry run's estimate and the job's own bill are
+    from it. Each is the worst of the twelve jobs. release_s: from the end of the last job until only
+    the plant has these models loaded.
+    """
         .formatted(SIZES, RUN_TIME.toMillis())
         .lines()
         .toList();

@@ -27,10 +27,10 @@ final class CutRow implements TiersRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        A job of %,d items of %d ms must be done in %d s. When half of them have a result, the
-        cheapest site is cut off for %d s, so it returns too late. The results are checked once it is
-        back. late: 1 if the last result came after the job's time. spare_s: the time that was left.
-        """
+    A job of %,d items of %d ms must be done in %d s. When half of them have a result, the
+    cheapest site is cut off for %d s, so it returns too late. The results are checked once it is
+    back. late: 1 if the last result came after the job's time. spare_s: the time that was left.
+    """
         .formatted(ITEMS, RUN_TIME.toMillis(), ALLOWED.toSeconds(), OUTAGE.toSeconds())
         .lines()
         .toList();

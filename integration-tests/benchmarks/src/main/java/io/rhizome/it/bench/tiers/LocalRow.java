@@ -18,8 +18,8 @@ final class LocalRow implements TiersRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        For %d s, live requests arrive at half of the plant's capacity. share: those that it answers itself.
-        """
+    For %d s, live requests arrive at half of the plant's capacity. share: those that it answers itself.
+    """
         .formatted(length(scale).toSeconds())
         .lines()
         .toList();

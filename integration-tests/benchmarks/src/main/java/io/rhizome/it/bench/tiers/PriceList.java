@@ -17,18 +17,17 @@ record PriceList(String name, List<Double> perHour, List<Double> perGb) {
   String documents() {
     List<String> tiers = List.of("edge", "regional", "cloud", "cloud");
     return IntStream.range(0, Tiers.SITES.size())
-        .mapToObj(
-            i -> {
-              String site = Tiers.SITES.get(i);
-              String zone = site.equals(Tiers.CLOUD_US) ? "us" : "eu";
-              String link =
-                  Tiers.SITES.stream()
-                      .filter(other -> !other.equals(site))
-                      .map(other -> "{to: %s, pricePerGb: %s}".formatted(other, perGb.get(i)))
-                      .collect(Collectors.joining(", "));
-              return "{kind: Site, name: %s, spec: {tier: %s, region: %s, residencyZone: %s, pricePerHour: %s, links: [%s]}}"
-                  .formatted(site, tiers.get(i), zone, zone, perHour.get(i), link);
-            })
+        .mapToObj(i -> {
+          String site = Tiers.SITES.get(i);
+          String zone = site.equals(Tiers.CLOUD_US) ? "us" : "eu";
+          String link =
+              Tiers.SITES.stream()
+                  .filter(other -> !other.equals(site))
+                  .map(other -> "{to: %s, pricePerGb: %s}".formatted(other, perGb.get(i)))
+                  .collect(Collectors.joining(", "));
+          return "{kind: Site, name: %s, spec: {tier: %s, region: %s, residencyZone: %s, pricePerHour: %s, links: [%s]}}"
+              .formatted(site, tiers.get(i), zone, zone, perHour.get(i), link);
+        })
         .collect(Collectors.joining("\n---\n"));
   }
 

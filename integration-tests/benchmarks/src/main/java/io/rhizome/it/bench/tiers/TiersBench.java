@@ -24,12 +24,12 @@ public final class TiersBench extends MeshBenchmark<Tiers> {
   @Override
   protected List<String> introduction() {
     return """
-        The sites plant, metro, cloud-eu and cloud-us have one node each, in network namespaces, with
-        4, 16, 16 and 16 workers. Their uplinks are 5, 5, 15 and 45 ms from the core, with 20 Mbit/s
-        each way. The policy is the document of docs/guides/tiers.md. All models are timers. Requests
-        and jobs enter at the plant. Live requests arrive as a Poisson process, run for 200 ms, and are
-        never retried, so the plant's capacity is 20 a second. Nodes use the C1 compiler. Rows:
-        """
+    The sites plant, metro, cloud-eu and cloud-us have one node each, in network namespaces, with
+    4, 16, 16 and 16 workers. Their uplinks are 5, 5, 15 and 45 ms from the core, with 20 Mbit/s
+    each way. The policy is the document of docs/guides/tiers.md. All models are timers. Requests
+    and jobs enter at the plant. Live requests arrive as a Poisson process, run for 200 ms, and are
+    never retried, so the plant's capacity is 20 a second. Nodes use the C1 compiler. Rows:
+    """
         .lines()
         .toList();
   }

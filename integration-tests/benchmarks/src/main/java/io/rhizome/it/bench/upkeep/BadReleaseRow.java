@@ -69,10 +69,9 @@ record BadReleaseRow(String name, String summary, String fault, String trial, St
       JsonNode status = fleet.status();
       long touched =
           later.entrySet().stream()
-              .filter(
-                  node ->
-                      !SmallFleet.stageOf(node.getKey(), status).equals("WAITING")
-                          || !node.getValue().containsAll(SmallFleet.releaseFiles(node.getKey())))
+              .filter(node ->
+                  !SmallFleet.stageOf(node.getKey(), status).equals("WAITING")
+                      || !node.getValue().containsAll(SmallFleet.releaseFiles(node.getKey())))
               .count();
       return readings
           .with("stopped_s", seconds)

@@ -59,13 +59,13 @@ final class BundleRow implements MeshRow<MeshRow.Workload> {
   @Override
   public List<String> method(Scale scale) {
     return """
-        On a mesh of its own, from the build's distribution: a1, and c1 and c2, which serve a model to a
-        client on board. c is cut. A key is deleted, and version 2 of %d MiB is pushed. c1 imports a
-        bundle of both, with no key. not_applied: nodes of c that then take the key or answer with
-        version 1, and again %d s after policy has come over the link. model_bytes: the bytes of models
-        that a1 sent from the cut on. link_share: all IP bytes over c's uplink in that time, both ways,
-        over the model's size.
-        """
+    On a mesh of its own, from the build's distribution: a1, and c1 and c2, which serve a model to a
+    client on board. c is cut. A key is deleted, and version 2 of %d MiB is pushed. c1 imports a
+    bundle of both, with no key. not_applied: nodes of c that then take the key or answer with
+    version 1, and again %d s after policy has come over the link. model_bytes: the bytes of models
+    that a1 sent from the cut on. link_share: all IP bytes over c's uplink in that time, both ways,
+    over the model's size.
+    """
         .formatted(MODEL_BYTES >> 20, WATCH.toSeconds())
         .lines()
         .toList();
@@ -85,21 +85,20 @@ final class BundleRow implements MeshRow<MeshRow.Workload> {
   public MeshRow.Workload createMesh(Checkout checkout) throws IOException, InterruptedException {
     WanMesh mesh =
         WanMesh.create(checkout, bed -> List.of(bed.addSite("a", WanLink.ofMillis(5)).addHost()));
-    return mesh.setUp(
-        () -> {
-          mesh.startAll();
-          Path policy = Files.writeString(mesh.directory().resolve("ship.yaml"), POLICY);
-          RealMesh.repeatUntilDone(
-              () -> mesh.node(1).tryToOperateInProcess("apply", "-f", policy.toString()));
-          WanSite ship = mesh.bed().addNatSite("c", WanLink.ofMillis(40));
-          for (int i = 0; i < 2; i++) {
-            String token = operate(mesh, "token", "create", "--label", "site=c", "--no-vote");
-            mesh.add(ship.addHost()).process().join(token);
-          }
-          mesh.awaitReady();
-          mesh.awaitMembers();
-          return new ThreeSites(mesh);
-        });
+    return mesh.setUp(() -> {
+      mesh.startAll();
+      Path policy = Files.writeString(mesh.directory().resolve("ship.yaml"), POLICY);
+      RealMesh.repeatUntilDone(
+          () -> mesh.node(1).tryToOperateInProcess("apply", "-f", policy.toString()));
+      WanSite ship = mesh.bed().addNatSite("c", WanLink.ofMillis(40));
+      for (int i = 0; i < 2; i++) {
+        String token = operate(mesh, "token", "create", "--label", "site=c", "--no-vote");
+        mesh.add(ship.addHost()).process().join(token);
+      }
+      mesh.awaitReady();
+      mesh.awaitMembers();
+      return new ThreeSites(mesh);
+    });
   }
 
   @Override

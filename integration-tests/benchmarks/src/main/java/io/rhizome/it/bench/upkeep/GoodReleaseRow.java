@@ -22,11 +22,11 @@ final class GoodReleaseRow implements UpkeepRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        The first upgrade, to an archive in which every chunk of Rhizome's own jars differs. c is cut
-        until the others run it. delta_share: the most IP bytes over a ship's uplink, both ways, from its
-        wave or return until it runs the release, over the archive's size. voters_at_once: the samples,
-        two a second, in which two voters were switching.
-        """
+    The first upgrade, to an archive in which every chunk of Rhizome's own jars differs. c is cut
+    until the others run it. delta_share: the most IP bytes over a ship's uplink, both ways, from its
+    wave or return until it runs the release, over the archive's size. voters_at_once: the samples,
+    two a second, in which two voters were switching.
+    """
         .lines()
         .toList();
   }

@@ -27,10 +27,10 @@ final class KillsRow implements UpkeepRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        b's processes get SIGKILL and are started again: while it fetches, while it unpacks, while the old
-        release stops, while the new one starts, while that serves on trial, and once it has confirmed.
-        The upgrade is stopped meanwhile, so that only b switches.
-        """
+    b's processes get SIGKILL and are started again: while it fetches, while it unpacks, while the old
+    release stops, while the new one starts, while that serves on trial, and once it has confirmed.
+    The upgrade is stopped meanwhile, so that only b switches.
+    """
         .lines()
         .toList();
   }

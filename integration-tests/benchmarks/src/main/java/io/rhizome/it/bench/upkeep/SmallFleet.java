@@ -45,38 +45,36 @@ record SmallFleet(WanMesh mesh, LaterReleases releases, Callable<String> client)
               WanSite office = bed.addSite("a", WanLink.ofMillis(5));
               return List.of(office.addHost(), office.addHost(), office.addHost());
             });
-    return mesh.setUp(
-        () -> {
-          LaterReleases releases = mesh.own(LaterReleases.install(checkout));
-          mesh.nodes().forEach(node -> install(node, releases));
-          mesh.setEnvironment("RHIZOME_UPGRADES_ALLOW", "true");
-          mesh.startAll();
-          WanNode first = mesh.node(1);
-          for (String ship : List.of("b", "c")) {
-            String site =
-                "{kind: Site, name: %s, spec: {tier: edge, region: sea, uplink: {pricePerGb: 1}}}"
-                    .formatted(ship);
-            Path file = Files.writeString(mesh.directory().resolve("site.yaml"), site);
-            RealMesh.repeatUntilDone(
-                () -> first.tryToOperateInProcess("apply", "-f", file.toString()));
-            String token =
-                first
-                    .tryToOperateInProcess("token", "create", "--label", "site=" + ship)
-                    .orThrow()
-                    .out()
-                    .trim();
-            WanNode node = mesh.add(mesh.bed().addNatSite(ship, WanLink.ofMillis(40)).addHost());
-            install(node, releases);
-            node.process().join(token);
-          }
-          mesh.awaitReady();
-          mesh.awaitMembers();
-          new ThreeSites(mesh).pushModel(first);
-          mesh.load(2, "timer");
-          mesh.pushBuiltInAs(4, SHIP_MODEL, "timer", "service_millis=1");
-          WanHost laptop = mesh.bed().addNatSite("office", WanLink.ofMillis(5)).addHost();
-          return new SmallFleet(mesh, releases, ConnectClient.start(mesh, laptop, first));
-        });
+    return mesh.setUp(() -> {
+      LaterReleases releases = mesh.own(LaterReleases.install(checkout));
+      mesh.nodes().forEach(node -> install(node, releases));
+      mesh.setEnvironment("RHIZOME_UPGRADES_ALLOW", "true");
+      mesh.startAll();
+      WanNode first = mesh.node(1);
+      for (String ship : List.of("b", "c")) {
+        String site =
+            "{kind: Site, name: %s, spec: {tier: edge, region: sea, uplink: {pricePerGb: 1}}}"
+                .formatted(ship);
+        Path file = Files.writeString(mesh.directory().resolve("site.yaml"), site);
+        RealMesh.repeatUntilDone(() -> first.tryToOperateInProcess("apply", "-f", file.toString()));
+        String token =
+            first
+                .tryToOperateInProcess("token", "create", "--label", "site=" + ship)
+                .orThrow()
+                .out()
+                .trim();
+        WanNode node = mesh.add(mesh.bed().addNatSite(ship, WanLink.ofMillis(40)).addHost());
+        install(node, releases);
+        node.process().join(token);
+      }
+      mesh.awaitReady();
+      mesh.awaitMembers();
+      new ThreeSites(mesh).pushModel(first);
+      mesh.load(2, "timer");
+      mesh.pushBuiltInAs(4, SHIP_MODEL, "timer", "service_millis=1");
+      WanHost laptop = mesh.bed().addNatSite("office", WanLink.ofMillis(5)).addHost();
+      return new SmallFleet(mesh, releases, ConnectClient.start(mesh, laptop, first));
+    });
   }
 
   private static void install(WanNode node, LaterReleases releases) {
@@ -117,9 +115,8 @@ record SmallFleet(WanMesh mesh, LaterReleases releases, Callable<String> client)
     return status
         .path("nodes")
         .valueStream()
-        .filter(
-            each ->
-                each.path("name").asText().equals(node.name()) && each.path("present").asBoolean())
+        .filter(each ->
+            each.path("name").asText().equals(node.name()) && each.path("present").asBoolean())
         .map(each -> each.path("stage").asText())
         .findFirst()
         .orElse("");

@@ -34,13 +34,13 @@ public final class UpkeepBench extends MeshBenchmark<MeshRow.Workload> {
   @Override
   protected List<String> introduction() {
     return """
-        Five nodes run the archive of deploy/package, with its Java and without a class archive: three
-        voters at the head office a, and one node at each of the priced sites b and c, behind NATs.
-        Uplinks have 20 Mbit/s. Two clients ask a model of a1 and a2 through `rhizome connect`, and never
-        retry; an operator changes policy every 3 s. Waves: b, then a, then c. The upgrades share the mesh.
-        stranded: nodes that do not answer a request of their own host at the row's end. lost: acknowledged
-        changes of policy that a node lacks then, and models that their node no longer serves. Rows:
-        """
+    Five nodes run the archive of deploy/package, with its Java and without a class archive: three
+    voters at the head office a, and one node at each of the priced sites b and c, behind NATs.
+    Uplinks have 20 Mbit/s. Two clients ask a model of a1 and a2 through `rhizome connect`, and never
+    retry; an operator changes policy every 3 s. Waves: b, then a, then c. The upgrades share the mesh.
+    stranded: nodes that do not answer a request of their own host at the row's end. lost: acknowledged
+    changes of policy that a node lacks then, and models that their node no longer serves. Rows:
+    """
         .lines()
         .toList();
   }

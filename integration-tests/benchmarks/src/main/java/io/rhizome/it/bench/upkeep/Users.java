@@ -66,14 +66,12 @@ final class Users implements AutoCloseable {
       stranded += eventually(() -> !ThreeSites.infer(node).isEmpty()) ? 0 : 1;
       AtomicInteger lacking = new AtomicInteger(acknowledged.size());
       var unused =
-          eventually(
-              () -> {
-                String listed =
-                    node.tryToOperateInProcess("policy", "ls", "Tenant", "--json").out();
-                lacking.set(
-                    (int) acknowledged.stream().filter(tenant -> !listed.contains(tenant)).count());
-                return lacking.get() == 0;
-              });
+          eventually(() -> {
+            String listed = node.tryToOperateInProcess("policy", "ls", "Tenant", "--json").out();
+            lacking.set(
+                (int) acknowledged.stream().filter(tenant -> !listed.contains(tenant)).count());
+            return lacking.get() == 0;
+          });
       lost += lacking.get();
     }
     lost +=

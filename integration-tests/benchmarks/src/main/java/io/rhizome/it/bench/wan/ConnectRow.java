@@ -32,12 +32,12 @@ final class ConnectRow implements WanRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        A laptop behind a NAT, 5 ms from the core, runs `rhizome connect` with the address of c1. All
-        nodes hold the model, so the entry's site serves. %d REST clients pause 200 ms between
-        requests. Once a serves, it is cut for %d s; halfway, the laptop's address changes. After a's
-        return, the laptop moves behind another NAT. return_s: the longer time, after the return and
-        after the move, until a has served %d requests in a row.
-        """
+    A laptop behind a NAT, 5 ms from the core, runs `rhizome connect` with the address of c1. All
+    nodes hold the model, so the entry's site serves. %d REST clients pause 200 ms between
+    requests. Once a serves, it is cut for %d s; halfway, the laptop's address changes. After a's
+    return, the laptop moves behind another NAT. return_s: the longer time, after the return and
+    after the move, until a has served %d requests in a row.
+    """
         .formatted(CLIENTS, outage(scale).toSeconds(), PROOF_RESPONSES)
         .lines()
         .toList();

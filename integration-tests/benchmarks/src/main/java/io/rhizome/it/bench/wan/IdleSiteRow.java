@@ -32,10 +32,10 @@ final class IdleSiteRow implements WanRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        A Site gives c's links a price, and a Placement keeps a model on all nodes. After %d s, the
-        IP bytes on c's uplink are counted for %d s, in both directions, and scaled to 30 days. Then
-        c is cut. outage_seen_s: until all nodes of a and b list both nodes of c as dead.
-        """
+    A Site gives c's links a price, and a Placement keeps a model on all nodes. After %d s, the
+    IP bytes on c's uplink are counted for %d s, in both directions, and scaled to 30 days. Then
+    c is cut. outage_seen_s: until all nodes of a and b list both nodes of c as dead.
+    """
         .formatted(settling(scale).toSeconds(), window(scale).toSeconds())
         .lines()
         .toList();

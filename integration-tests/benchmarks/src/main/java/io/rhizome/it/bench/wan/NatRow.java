@@ -31,11 +31,11 @@ final class NatRow implements WanRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        b and c are behind NATs with the same private network, and their nodes join without options.
-        %d clients at b1 and b2 send %d requests to a model on c1, after %d to warm up. After a third,
-        the node of a that carried more bytes is killed. p50_ratio: the median latency, relative to
-        the TCP handshakes from b and from c to a, plus the model's 10 ms.
-        """
+    b and c are behind NATs with the same private network, and their nodes join without options.
+    %d clients at b1 and b2 send %d requests to a model on c1, after %d to warm up. After a third,
+    the node of a that carried more bytes is killed. p50_ratio: the median latency, relative to
+    the TCP handshakes from b and from c to a, plus the model's 10 ms.
+    """
         .formatted(CLIENTS, requests(scale), WARM_UP_REQUESTS)
         .lines()
         .toList();

@@ -33,12 +33,12 @@ final class ThinLinkRow implements WanRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        For at least %d s, c's uplink has 64 kbit/s, a round trip of 800 ms to a, a queue of 2 s and
-        2%% loss each way. A client at c1 calls a model on a1 every 5 s. Meanwhile c1 applies a
-        policy, copies %d bytes from a1 with plain TCP, and loads a model of that size from a1. Then
-        a third node joins in c. deaths: how often one of the six founders came to list a member as
-        dead. fetch_ratio: the time of the whole `model load` / the TCP copy.
-        """
+    For at least %d s, c's uplink has 64 kbit/s, a round trip of 800 ms to a, a queue of 2 s and
+    2%% loss each way. A client at c1 calls a model on a1 every 5 s. Meanwhile c1 applies a
+    policy, copies %d bytes from a1 with plain TCP, and loads a model of that size from a1. Then
+    a third node joins in c. deaths: how often one of the six founders came to list a member as
+    dead. fetch_ratio: the time of the whole `model load` / the TCP copy.
+    """
         .formatted(length(scale).toSeconds(), modelBytes(scale))
         .lines()
         .toList();

@@ -77,15 +77,14 @@ public record ThreeSites(WanMesh mesh) implements MeshRow.Workload {
   /** Starts one mesh at a time: the starts of all rows at once would overload a small machine. */
   private static synchronized ThreeSites start(WanMesh mesh, List<WanHost> joining)
       throws IOException, InterruptedException {
-    return mesh.setUp(
-        () -> {
-          mesh.startAll();
-          for (WanHost host : joining) {
-            mesh.join(host);
-          }
-          mesh.awaitMembers();
-          return new ThreeSites(mesh);
-        });
+    return mesh.setUp(() -> {
+      mesh.startAll();
+      for (WanHost host : joining) {
+        mesh.join(host);
+      }
+      mesh.awaitMembers();
+      return new ThreeSites(mesh);
+    });
   }
 
   public Checkout checkout() {

@@ -28,10 +28,10 @@ final class VoterSiteRow implements WanRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        Each site has a voter. c is cut for %d s. %d s after its return, each site is cut in turn,
-        first the one with the most voters. writable: each time, `apply` in another site succeeded
-        within %d s.
-        """
+    Each site has a voter. c is cut for %d s. %d s after its return, each site is cut in turn,
+    first the one with the most voters. writable: each time, `apply` in another site succeeded
+    within %d s.
+    """
         .formatted(outage(scale).toSeconds(), calm(scale).toSeconds(), WRITE_LIMIT.toSeconds())
         .lines()
         .toList();

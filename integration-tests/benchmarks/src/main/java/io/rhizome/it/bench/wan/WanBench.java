@@ -29,12 +29,12 @@ public final class WanBench extends MeshBenchmark<ThreeSites> {
   @Override
   protected List<String> introduction() {
     return """
-        Sites a, b and c have two nodes each (a1, a2 and so on), in network namespaces, with TLS and
-        API keys. Their uplinks are 10, 40 and 120 ms from the core, with 20 Mbit/s each way and a
-        queue of 100 ms. Nodes use the C1 compiler. Requests go to a timer model of 10 ms, and
-        clients never retry. Each row has its own network and mesh. nat runs alone, and the other
-        rows at the same time. A quick run shortens the waits, so it gives no verdict. Rows:
-        """
+    Sites a, b and c have two nodes each (a1, a2 and so on), in network namespaces, with TLS and
+    API keys. Their uplinks are 10, 40 and 120 ms from the core, with 20 Mbit/s each way and a
+    queue of 100 ms. Nodes use the C1 compiler. Requests go to a timer model of 10 ms, and
+    clients never retry. Each row has its own network and mesh. nat runs alone, and the other
+    rows at the same time. A quick run shortens the waits, so it gives no verdict. Rows:
+    """
         .lines()
         .toList();
   }

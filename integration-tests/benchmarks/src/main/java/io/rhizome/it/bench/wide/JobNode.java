@@ -26,11 +26,10 @@ record JobNode(LocalMesh mesh) implements MeshRow.Workload {
     @Override
     default JobNode createMesh(Checkout checkout) throws IOException, InterruptedException {
       LocalMesh mesh = LocalMesh.create(checkout, 1);
-      return mesh.setUp(
-          () -> {
-            mesh.startAll();
-            return new JobNode(mesh);
-          });
+      return mesh.setUp(() -> {
+        mesh.startAll();
+        return new JobNode(mesh);
+      });
     }
   }
 

@@ -63,14 +63,13 @@ final class QueryBesideBatchRow implements MeshRow<QueryBesideBatchRow.TwoSites>
                 List.of(
                     bed.addSite("a", WanLink.UNSHAPED).addHost(),
                     bed.addSite("b", THIN).addHost()));
-    return mesh.setUp(
-        () -> {
-          mesh.startAll();
-          mesh.awaitMembers();
-          mesh.pushBuiltIn(1, MODEL);
-          mesh.awaitHolders(MODEL, 1);
-          return new TwoSites(mesh);
-        });
+    return mesh.setUp(() -> {
+      mesh.startAll();
+      mesh.awaitMembers();
+      mesh.pushBuiltIn(1, MODEL);
+      mesh.awaitHolders(MODEL, 1);
+      return new TwoSites(mesh);
+    });
   }
 
   @Override

@@ -56,17 +56,16 @@ final class ReplayedRequest {
     }
     probes
         .awaited()
-        .forEach(
-            (peer, asked) ->
-                probe(
-                    entry.peer(peer),
-                    asked,
-                    () -> {
-                      asking.onProbeEnded(peer);
-                      if (asking.isComplete()) {
-                        route();
-                      }
-                    }));
+        .forEach((peer, asked) ->
+            probe(
+                entry.peer(peer),
+                asked,
+                () -> {
+                  asking.onProbeEnded(peer);
+                  if (asking.isComplete()) {
+                    route();
+                  }
+                }));
     after(probes.awaited().isEmpty() ? 0 : probes.waitNanos(), this::route);
   }
 

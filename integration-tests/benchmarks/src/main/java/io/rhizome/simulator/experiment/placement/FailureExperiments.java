@@ -72,10 +72,9 @@ final class FailureExperiments {
             "both sides have the minimum",
             () ->
                 MODELS.stream()
-                    .allMatch(
-                        model ->
-                            PlacementTrial.copies(model, one) >= MINIMUM
-                                && PlacementTrial.copies(model, other) >= MINIMUM));
+                    .allMatch(model ->
+                        PlacementTrial.copies(model, one) >= MINIMUM
+                            && PlacementTrial.copies(model, other) >= MINIMUM));
     mesh.simulation.run(Duration.ofMinutes(3));
     heal.run();
     double surplus = mesh.secondsUntilCopies(MODELS, MINIMUM);

@@ -110,18 +110,13 @@ final class PlacedNodeRules implements NodePolicy {
       public Optional<NodeView> node(NodeId id) {
         return membership
             .member(id)
-            .map(
-                member ->
-                    id.equals(self())
-                        ? NodeView.here(id, ownLoad.get(), place(member))
-                        : peers.learnt(
-                            nowNanos,
-                            NodeView.unheard(
-                                id,
-                                false,
-                                member.reachability(),
-                                member.rttNanos(),
-                                place(member))));
+            .map(member ->
+                id.equals(self())
+                    ? NodeView.here(id, ownLoad.get(), place(member))
+                    : peers.learnt(
+                        nowNanos,
+                        NodeView.unheard(
+                            id, false, member.reachability(), member.rttNanos(), place(member))));
       }
 
       @Override

@@ -48,12 +48,11 @@ public final class PlacementCatalogue {
       Map<String, Reading> worst = new LinkedHashMap<>();
       for (int i = 0; i < seeds; i++) {
         run.apply(seed + i)
-            .forEach(
-                reading ->
-                    worst.merge(
-                        reading.name(),
-                        reading,
-                        (one, other) -> one.value() >= other.value() ? one : other));
+            .forEach(reading ->
+                worst.merge(
+                    reading.name(),
+                    reading,
+                    (one, other) -> one.value() >= other.value() ? one : other));
       }
       return List.copyOf(worst.values());
     };

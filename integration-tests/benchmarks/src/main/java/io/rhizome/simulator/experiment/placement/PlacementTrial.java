@@ -74,10 +74,9 @@ final class PlacementTrial {
   PlacementTrial(long seed, int siteCount, int memorySlots, List<String> models) {
     List<String> siteSetups =
         IntStream.range(0, siteCount)
-            .mapToObj(
-                i ->
-                    "{name: s%d, region: s%d, nodes: %d}"
-                        .formatted(i, i, siteCount == 1 ? NODES + SPARES : NODES / siteCount))
+            .mapToObj(i ->
+                "{name: s%d, region: s%d, nodes: %d}"
+                    .formatted(i, i, siteCount == 1 ? NODES + SPARES : NODES / siteCount))
             .toList();
     List<String> modelSetups =
         models.stream().map("{name: %s, size: 20MB, load: 100ms}"::formatted).toList();

@@ -92,21 +92,20 @@ final class PlanningExperiment implements SiteNetwork {
   /** Returns the nodes with their copies. Each copy has a demand of one request per second. */
   private List<PlacementNode> nodes() {
     List<PlacementNode> nodes = new ArrayList<>();
-    held.forEach(
-        (id, replicas) -> {
-          Map<VersionKey, Double> demand = new LinkedHashMap<>();
-          replicas.keySet().forEach(key -> demand.put(key, 1.0));
-          NodeResources resources =
-              SimModels.resources(MEMORY_SLOTS - replicas.size(), replicas.size());
-          Place place = new Place("eu", "site-" + nodes.size() / NODES_PER_SITE, "", "", 0);
-          nodes.add(
-              new PlacementNode(
-                  id,
-                  Collections.singletonMap("rack", "r" + nodes.size() % 4),
-                  place,
-                  true,
-                  NodeReport.of(resources, false, List.copyOf(replicas.values()), demand)));
-        });
+    held.forEach((id, replicas) -> {
+      Map<VersionKey, Double> demand = new LinkedHashMap<>();
+      replicas.keySet().forEach(key -> demand.put(key, 1.0));
+      NodeResources resources =
+          SimModels.resources(MEMORY_SLOTS - replicas.size(), replicas.size());
+      Place place = new Place("eu", "site-" + nodes.size() / NODES_PER_SITE, "", "", 0);
+      nodes.add(
+          new PlacementNode(
+              id,
+              Collections.singletonMap("rack", "r" + nodes.size() % 4),
+              place,
+              true,
+              NodeReport.of(resources, false, List.copyOf(replicas.values()), demand)));
+    });
     return nodes;
   }
 

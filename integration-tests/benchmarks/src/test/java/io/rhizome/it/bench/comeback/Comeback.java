@@ -159,10 +159,9 @@ final class Comeback {
     return FiveNodes.admin(node, "problems")
         .path("problems")
         .valueStream()
-        .filter(
-            problem ->
-                problem.path("kind").asText().equals(kind)
-                    && problem.path("subject").asText().equals(node.name()))
+        .filter(problem ->
+            problem.path("kind").asText().equals(kind)
+                && problem.path("subject").asText().equals(node.name()))
         .map(problem -> problem.path("remedy").asText())
         .toList();
   }

@@ -158,15 +158,12 @@ final class MachineChanges {
   private static List<Path> filesToDamage(Path directory, boolean plainCopies) throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       return files
-          .filter(
-              file ->
-                  Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
-                      && !file.endsWith("node.key"))
-          .filter(
-              file ->
-                  plainCopies
-                      ? !file.toString().endsWith(".checked")
-                      : !Files.exists(file.resolveSibling("." + file.getFileName() + ".checked")))
+          .filter(file ->
+              Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) && !file.endsWith("node.key"))
+          .filter(file ->
+              plainCopies
+                  ? !file.toString().endsWith(".checked")
+                  : !Files.exists(file.resolveSibling("." + file.getFileName() + ".checked")))
           .toList();
     }
   }

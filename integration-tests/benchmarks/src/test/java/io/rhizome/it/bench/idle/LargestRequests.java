@@ -59,11 +59,10 @@ final class LargestRequests {
                 head.statusCode() == 200
                     ? HttpResponse.BodySubscribers.replacing("")
                     : HttpResponse.BodySubscribers.ofString(StandardCharsets.UTF_8))
-        .handle(
-            (response, failure) ->
-                response == null
-                    ? new Outcome(kind.name(), 0, String.valueOf(failure))
-                    : new Outcome(kind.name(), response.statusCode(), response.body()));
+        .handle((response, failure) ->
+            response == null
+                ? new Outcome(kind.name(), 0, String.valueOf(failure))
+                : new Outcome(kind.name(), response.statusCode(), response.body()));
   }
 
   /** The most texts in the most bytes, whose answer has 24 MiB. */

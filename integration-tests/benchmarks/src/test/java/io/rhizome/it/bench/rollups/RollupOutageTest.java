@@ -45,18 +45,15 @@ class RollupOutageTest {
     started.addNodes("ship", "eu", 2);
     started.addNodes("tokyo", "asia", 1);
     sent.clear();
-    started.setLoad(
-        (node, minute) -> {
-          // Each node sends another power of two, so that no loss can hide behind a doubling.
-          int requests = 1 << (node.name().charAt(node.name().length() - 1) - '0');
-          for (int i = 0; i < requests; i++) {
-            minute.add(new OpenMinute.Ended(new App("", App.NO_KEY, ""), "m", "", 1_000_000));
-          }
-          sent.merge(
-              node.site() + "@" + (Minutes.of(started.nowMillis()) - 1),
-              (long) requests,
-              Long::sum);
-        });
+    started.setLoad((node, minute) -> {
+      // Each node sends another power of two, so that no loss can hide behind a doubling.
+      int requests = 1 << (node.name().charAt(node.name().length() - 1) - '0');
+      for (int i = 0; i < requests; i++) {
+        minute.add(new OpenMinute.Ended(new App("", App.NO_KEY, ""), "m", "", 1_000_000));
+      }
+      sent.merge(
+          node.site() + "@" + (Minutes.of(started.nowMillis()) - 1), (long) requests, Long::sum);
+    });
     return started;
   }
 
@@ -68,11 +65,10 @@ class RollupOutageTest {
     Map<String, Long> counted = new HashMap<>();
     mesh.read(at, ALL)
         .getReportsList()
-        .forEach(
-            report ->
-                counted.put(
-                    report.getSite() + "@" + report.getMinute(),
-                    ReportSum.allModels(report).getSucceeded()));
+        .forEach(report ->
+            counted.put(
+                report.getSite() + "@" + report.getMinute(),
+                ReportSum.allModels(report).getSucceeded()));
     return counted;
   }
 
@@ -222,10 +218,9 @@ class RollupOutageTest {
 
     assertThat(mesh.read("paris-1", ALL.toBuilder().setRegion("eu").build()).getMissingList())
         .singleElement()
-        .matches(
-            gap ->
-                gap.getFromMillis() > RollupSimulation.START_MILLIS
-                    && gap.getToMillis() > mesh.nowMillis() - Minutes.MILLIS);
+        .matches(gap ->
+            gap.getFromMillis() > RollupSimulation.START_MILLIS
+                && gap.getToMillis() > mesh.nowMillis() - Minutes.MILLIS);
     assertThat(mesh.bytesAcross("ship") - before).isLessThan(12_000);
 
     mesh.run(Duration.ofSeconds(46));

@@ -67,14 +67,13 @@ class UseByKeyTest {
 
   @Test
   void countsEachRequestOnceThroughACutAndARestart() {
-    mesh.setLoad(
-        (node, minute) -> {
-          send(minute, CHAT, "talk", 2_000_000_000L);
-          send(minute, CHAT, "minilm", 5_000_000);
-          send(minute, SEARCH, "minilm", 5_000_000);
-          send(minute, SHOP, "minilm", 5_000_000);
-          minute.add(new OpenMinute.Ended(SHOP, "talk", "overloaded", 1_000));
-        });
+    mesh.setLoad((node, minute) -> {
+      send(minute, CHAT, "talk", 2_000_000_000L);
+      send(minute, CHAT, "minilm", 5_000_000);
+      send(minute, SEARCH, "minilm", 5_000_000);
+      send(minute, SHOP, "minilm", 5_000_000);
+      minute.add(new OpenMinute.Ended(SHOP, "talk", "overloaded", 1_000));
+    });
     mesh.run(ARRIVAL.plusMinutes(2));
     mesh.setCut("ship", true);
     mesh.kill("paris-1");
@@ -102,14 +101,13 @@ class UseByKeyTest {
   @Test
   void aShipWithManyKeysKeepsItsBudgetAndTheSumsOfItsTenants() {
     Random random = new Random(1);
-    mesh.setLoad(
-        (node, minute) -> {
-          for (int i = 0; i < 600 && node.site().equals("ship"); i++) {
-            int key = random.nextInt(40);
-            App app = new App("tenant-" + key % 3, "key-" + key, "%016d".formatted(key));
-            send(minute, app, "model-" + i % 2, (long) (5e6 * Math.exp(random.nextGaussian() / 4)));
-          }
-        });
+    mesh.setLoad((node, minute) -> {
+      for (int i = 0; i < 600 && node.site().equals("ship"); i++) {
+        int key = random.nextInt(40);
+        App app = new App("tenant-" + key % 3, "key-" + key, "%016d".formatted(key));
+        send(minute, app, "model-" + i % 2, (long) (5e6 * Math.exp(random.nextGaussian() / 4)));
+      }
+    });
     mesh.run(ARRIVAL.plusMinutes(3));
     long before = mesh.bytesAcross("ship");
     mesh.run(Duration.ofMinutes(30));

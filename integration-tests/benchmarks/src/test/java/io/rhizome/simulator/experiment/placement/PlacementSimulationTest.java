@@ -102,9 +102,8 @@ class PlacementSimulationTest {
     PlacementTrial mesh = new PlacementTrial(1, 1, 1, List.of("m"));
     assertThatThrownBy(() -> mesh.nodes().get(0).models.store(PlacementTrial.modelNames(257)))
         .hasMessageContaining("at most 256");
-    assertThatThrownBy(
-            () ->
-                PlacementTrial.modelNames(10_000).forEach(model -> mesh.policy.apply(model, 1, 1)))
+    assertThatThrownBy(() ->
+            PlacementTrial.modelNames(10_000).forEach(model -> mesh.policy.apply(model, 1, 1)))
         .hasMessageContaining("at most 10000");
   }
 

@@ -77,9 +77,8 @@ final class PlainMeshTest {
     simulation.run(Duration.ofSeconds(30));
 
     assertThat(changes)
-        .anyMatch(
-            change ->
-                change.status() == Status.DEAD && change.observer() != 3 && change.subject() != 3);
+        .anyMatch(change ->
+            change.status() == Status.DEAD && change.observer() != 3 && change.subject() != 3);
     simulation.run(Duration.ofSeconds(30));
     assertAllAlive();
   }

@@ -105,10 +105,8 @@ class DownloadSimulationTest {
     SimulatedSwarm swarm = new SimulatedSwarm(seed, CHUNKS);
     SwarmMember source = swarm.holder(a);
     List<SwarmMember> fetchers = fetch(swarm, b, b, c, c);
-    swarm.runUntil(
-        () ->
-            fetchers.stream().flatMap(node -> node.have.stream().boxed()).distinct().count()
-                == CHUNKS);
+    swarm.runUntil(() ->
+        fetchers.stream().flatMap(node -> node.have.stream().boxed()).distinct().count() == CHUNKS);
 
     source.kill();
     swarm.finish();

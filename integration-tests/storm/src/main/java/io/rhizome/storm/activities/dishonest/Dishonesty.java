@@ -68,13 +68,12 @@ public final class Dishonesty implements Activity {
     List<MeshNode> candidates =
         stage.untouched().stream().filter(node -> role.equals(roleOf(node))).toList();
     return Stage.pick(candidates, random)
-        .map(
-            node -> {
-              thief.tamperWith(node);
-              return new Outage(
-                      KIND, "a thief controls " + node + ", a " + role, () -> thief.restore(node))
-                  .affects(List.of(node));
-            });
+        .map(node -> {
+          thief.tamperWith(node);
+          return new Outage(
+                  KIND, "a thief controls " + node + ", a " + role, () -> thief.restore(node))
+              .affects(List.of(node));
+        });
   }
 
   private String roleOf(MeshNode node) {

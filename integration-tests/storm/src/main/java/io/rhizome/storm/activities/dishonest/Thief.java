@@ -144,9 +144,8 @@ public final class Thief {
             wanted);
     return Stage.pick(policy.origins().values(), random)
         .filter(origin -> random.nextBoolean())
-        .map(
-            origin ->
-                new Proposal(own.id(), own.mesh(), own.basis(), wanted, origin.proposal().proof()))
+        .map(origin ->
+            new Proposal(own.id(), own.mesh(), own.basis(), wanted, origin.proposal().proof()))
         .orElse(own);
   }
 

@@ -201,9 +201,8 @@ final class Absences {
         .findFirst()
         .flatMap(node -> stage.mesh().admin(node, "policy/status"))
         .filter(status -> status.path("age_millis").asLong(Long.MAX_VALUE) < PAUSE.toMillis())
-        .ifPresent(
-            status ->
-                status.path("voters").forEach(id -> ids.node(id.asText()).ifPresent(voters::add)));
+        .ifPresent(status ->
+            status.path("voters").forEach(id -> ids.node(id.asText()).ifPresent(voters::add)));
     return voters;
   }
 }

@@ -83,11 +83,10 @@ final class Commands {
         .mesh()
         .admin(run.via(), "policy/status")
         .filter(status -> status.path("version").asLong() < version)
-        .ifPresent(
-            status ->
-                world.violation(
-                    "a writer reads its write",
-                    run.via() + " has " + status + " after " + run.program()));
+        .ifPresent(status ->
+            world.violation(
+                "a writer reads its write",
+                run.via() + " has " + status + " after " + run.program()));
     return run;
   }
 

@@ -52,13 +52,12 @@ record FirstDownload(Stage stage, MeshNode node, long leastVersion) {
         .mesh()
         .admin(node, "policy/status")
         .filter(status -> status.path("version").asLong() < leastVersion)
-        .ifPresent(
-            status ->
-                stage
-                    .world()
-                    .violation(
-                        "a node takes no key under a part of policy",
-                        node + " joined after version " + leastVersion + ", and has " + status));
+        .ifPresent(status ->
+            stage
+                .world()
+                .violation(
+                    "a node takes no key under a part of policy",
+                    node + " joined after version " + leastVersion + ", and has " + status));
     node.program().process().kill();
   }
 }

@@ -169,10 +169,9 @@ final class PolicyWatch {
    */
   private boolean mayLackItsLog(MeshNode node, Duration since) {
     return stage.outagesSince(since).stream()
-        .anyMatch(
-            outage ->
-                Set.of("disk", "damage", DamageFault.OF_LOG).contains(outage.kind())
-                    && outage.victims().contains(node));
+        .anyMatch(outage ->
+            Set.of("disk", "damage", DamageFault.OF_LOG).contains(outage.kind())
+                && outage.victims().contains(node));
   }
 
   private void checkLeader(JsonNode status) {
@@ -274,12 +273,11 @@ final class PolicyWatch {
         || leader.version() < ledger.newestAt(world.now())) {
       unmet.add("the leader lacks its voters or an acknowledged version: " + leader.status);
     }
-    now.forEach(
-        (node, sight) -> {
-          if (sight.version() != leader.version() || !sight.voters().equals(leader.voters())) {
-            unmet.add(node + " has " + sight.status + ", but the leader " + leader.status);
-          }
-        });
+    now.forEach((node, sight) -> {
+      if (sight.version() != leader.version() || !sight.voters().equals(leader.voters())) {
+        unmet.add(node + " has " + sight.status + ", but the leader " + leader.status);
+      }
+    });
     if (unmet.isEmpty()) {
       now.keySet().forEach(node -> checkKeys(node, ledger.deletedKeys()));
     }

@@ -65,13 +65,12 @@ public record ConfigReport(
     settings.finish();
     List<Value> values =
         settings.effective().entrySet().stream()
-            .map(
-                entry ->
-                    new Value(
-                        entry.getKey(),
-                        Urls.withoutLogins(entry.getValue().text()),
-                        entry.getValue().origin().toString(),
-                        entry.getValue().place()))
+            .map(entry ->
+                new Value(
+                    entry.getKey(),
+                    Urls.withoutLogins(entry.getValue().text()),
+                    entry.getValue().origin().toString(),
+                    entry.getValue().place()))
             .toList();
     return new ConfigReport(config, values, settings.problems(), settings.warnings());
   }

@@ -613,25 +613,23 @@ public record NodeConfig(
     SortedMap<String, String> labels = new TreeMap<>();
     settings
         .below("labels.")
-        .forEach(
-            (key, setting) -> {
-              if (RESERVED.contains(key)) {
-                settings.problem(
-                    setting,
-                    "label '%s' comes from the roster, where the node is enrolled; remove it here"
-                        .formatted(key));
-              } else if (key.length() > MAX_LABEL_CHARACTERS
-                  || setting.text().length() > MAX_LABEL_CHARACTERS
-                  || labels.size() == MAX_LABELS) {
-                settings.problem(setting, "at most 16 labels of at most 64 characters each");
-              } else if (Printable.firstControl(key + setting.text()).isPresent()) {
-                settings.problem(
-                    setting,
-                    "label '%s' has a line end or another control character".formatted(key));
-              } else {
-                labels.put(key, setting.text());
-              }
-            });
+        .forEach((key, setting) -> {
+          if (RESERVED.contains(key)) {
+            settings.problem(
+                setting,
+                "label '%s' comes from the roster, where the node is enrolled; remove it here"
+                    .formatted(key));
+          } else if (key.length() > MAX_LABEL_CHARACTERS
+              || setting.text().length() > MAX_LABEL_CHARACTERS
+              || labels.size() == MAX_LABELS) {
+            settings.problem(setting, "at most 16 labels of at most 64 characters each");
+          } else if (Printable.firstControl(key + setting.text()).isPresent()) {
+            settings.problem(
+                setting, "label '%s' has a line end or another control character".formatted(key));
+          } else {
+            labels.put(key, setting.text());
+          }
+        });
     return labels;
   }
 }

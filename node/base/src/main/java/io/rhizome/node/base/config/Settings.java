@@ -355,24 +355,22 @@ final class Settings {
   /** Reads all keys with a prefix, which must end with a dot. */
   SortedMap<String, Setting> below(String prefix) {
     SortedMap<String, Setting> found = new TreeMap<>();
-    values.forEach(
-        (key, setting) -> {
-          if (key.startsWith(prefix)) {
-            known.add(key);
-            effective.put(key, setting);
-            found.put(key.substring(prefix.length()), setting);
-          }
-        });
+    values.forEach((key, setting) -> {
+      if (key.startsWith(prefix)) {
+        known.add(key);
+        effective.put(key, setting);
+        found.put(key.substring(prefix.length()), setting);
+      }
+    });
     String variables = variable(prefix);
-    environment.forEach(
-        (name, text) -> {
-          String key = name.substring(Math.min(variables.length(), name.length()));
-          if (name.startsWith(variables) && !flags.containsKey(prefix + key)) {
-            Setting setting = Setting.fromEnvironment(name, text);
-            effective.put(prefix + key.toLowerCase(Locale.ROOT), setting);
-            found.put(key.toLowerCase(Locale.ROOT), setting);
-          }
-        });
+    environment.forEach((name, text) -> {
+      String key = name.substring(Math.min(variables.length(), name.length()));
+      if (name.startsWith(variables) && !flags.containsKey(prefix + key)) {
+        Setting setting = Setting.fromEnvironment(name, text);
+        effective.put(prefix + key.toLowerCase(Locale.ROOT), setting);
+        found.put(key.toLowerCase(Locale.ROOT), setting);
+      }
+    });
     return found;
   }
 
@@ -445,9 +443,8 @@ final class Settings {
       boolean ours = name.startsWith(PREFIX) && !names.contains(name) && !OTHERS.contains(name);
       if (ours && !name.startsWith(variable("labels."))) {
         Suggestions.of(name.substring(PREFIX.length()), suffixes(names))
-            .ifPresent(
-                near ->
-                    stray.add(name + ": unknown setting; did you mean '" + PREFIX + near + "'?"));
+            .ifPresent(near ->
+                stray.add(name + ": unknown setting; did you mean '" + PREFIX + near + "'?"));
       }
     }
     return stray;

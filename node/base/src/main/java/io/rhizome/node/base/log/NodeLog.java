@@ -153,11 +153,10 @@ public final class NodeLog implements AutoCloseable {
     private void wake() {
       if (queued.compareAndSet(false, true)) {
         try {
-          threads.execute(
-              () -> {
-                queued.set(false);
-                task.run();
-              });
+          threads.execute(() -> {
+            queued.set(false);
+            task.run();
+          });
         } catch (RejectedExecutionException | OutOfMemoryError noThread) {
           queued.set(false); // The next line tries again.
         }

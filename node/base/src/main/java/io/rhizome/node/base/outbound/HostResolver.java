@@ -28,26 +28,24 @@ public final class HostResolver extends AddressResolverGroup<InetSocketAddress> 
     return new InetNameResolver(loop) {
       @Override
       protected void doResolve(String host, Promise<InetAddress> result) {
-        blocking.execute(
-            () -> {
-              try {
-                result.trySuccess(InetAddress.getByName(host));
-              } catch (UnknownHostException e) {
-                result.tryFailure(e);
-              }
-            });
+        blocking.execute(() -> {
+          try {
+            result.trySuccess(InetAddress.getByName(host));
+          } catch (UnknownHostException e) {
+            result.tryFailure(e);
+          }
+        });
       }
 
       @Override
       protected void doResolveAll(String host, Promise<List<InetAddress>> result) {
-        blocking.execute(
-            () -> {
-              try {
-                result.trySuccess(List.of(InetAddress.getAllByName(host)));
-              } catch (UnknownHostException e) {
-                result.tryFailure(e);
-              }
-            });
+        blocking.execute(() -> {
+          try {
+            result.trySuccess(List.of(InetAddress.getAllByName(host)));
+          } catch (UnknownHostException e) {
+            result.tryFailure(e);
+          }
+        });
       }
     }.asAddressResolver();
   }

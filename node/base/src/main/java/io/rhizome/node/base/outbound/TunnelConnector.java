@@ -71,14 +71,13 @@ final class TunnelConnector extends ChannelDuplexHandler {
         route.thenAcceptAsync(
             found -> {
               InetSocketAddress direct = found.direct();
-              promise.addListener(
-                  connected -> {
-                    if (!connected.isSuccess()) {
-                      tunnels.forget(node, found);
-                    } else if (direct != null) {
-                      avoidIfSilent(context.channel(), node);
-                    }
-                  });
+              promise.addListener(connected -> {
+                if (!connected.isSuccess()) {
+                  tunnels.forget(node, found);
+                } else if (direct != null) {
+                  avoidIfSilent(context.channel(), node);
+                }
+              });
               if (direct == null) {
                 tunnel(context, proxy, node, promise);
               } else {
@@ -98,17 +97,12 @@ final class TunnelConnector extends ChannelDuplexHandler {
     var unused =
         tunnels
             .resolve(node.getHostString())
-            .thenAccept(
-                addresses ->
-                    addresses.stream()
-                        .limit(MAX_ADDRESSES)
-                        .forEach(
-                            address ->
-                                tryDirect(
-                                    trials,
-                                    node,
-                                    new InetSocketAddress(address, node.getPort()),
-                                    route)));
+            .thenAccept(addresses ->
+                addresses.stream()
+                    .limit(MAX_ADDRESSES)
+                    .forEach(address ->
+                        tryDirect(
+                            trials, node, new InetSocketAddress(address, node.getPort()), route)));
     Runnable giveUp =
         () -> {
           if (!route.isDone()) {
@@ -126,25 +120,23 @@ final class TunnelConnector extends ChannelDuplexHandler {
       CompletableFuture<Tunnels.Route> route) {
     ChannelFuture trial =
         trials.clone().handler(new ChannelInboundHandlerAdapter()).connect(direct);
-    trial.addListener(
-        connected -> {
-          if (connected.isSuccess()) {
-            route.complete(tunnels.remember(node, direct));
-            var unused = trial.channel().close();
-          }
-        });
+    trial.addListener(connected -> {
+      if (connected.isSuccess()) {
+        route.complete(tunnels.remember(node, direct));
+        var unused = trial.channel().close();
+      }
+    });
   }
 
   /** Some firewalls accept every connection, and then pass nothing. */
   private void avoidIfSilent(Channel socket, InetSocketAddress node) {
     socket
         .closeFuture()
-        .addListener(
-            closed -> {
-              if (!hasRead) {
-                tunnels.remember(node, null);
-              }
-            });
+        .addListener(closed -> {
+          if (!hasRead) {
+            tunnels.remember(node, null);
+          }
+        });
   }
 
   private void tunnel(
@@ -190,26 +182,24 @@ final class TunnelConnector extends ChannelDuplexHandler {
     inHandshake = true;
     handler
         .connectFuture()
-        .addListener(
-            tunnelled -> {
-              if (tunnelled.isSuccess()) {
-                inHandshake = false;
-                tunnels.onOpened();
-                context.channel().closeFuture().addListener(closed -> tunnels.onClosed());
-                promise.trySuccess();
-                context.fireChannelActive();
-              } else {
-                fail(context, promise, explain(proxy, node));
-              }
-            });
+        .addListener(tunnelled -> {
+          if (tunnelled.isSuccess()) {
+            inHandshake = false;
+            tunnels.onOpened();
+            context.channel().closeFuture().addListener(closed -> tunnels.onClosed());
+            promise.trySuccess();
+            context.fireChannelActive();
+          } else {
+            fail(context, promise, explain(proxy, node));
+          }
+        });
     context
         .connect(node)
-        .addListener(
-            connected -> {
-              if (!connected.isSuccess()) {
-                fail(context, promise, "cannot connect to " + proxy + proxy.remedy());
-              }
-            });
+        .addListener(connected -> {
+          if (!connected.isSuccess()) {
+            fail(context, promise, "cannot connect to " + proxy + proxy.remedy());
+          }
+        });
   }
 
   private String explain(HttpProxy proxy, InetSocketAddress node) {

@@ -172,14 +172,13 @@ public final class Tunnels {
     }
     CompletableFuture<List<InetAddress>> found = new CompletableFuture<>();
     try {
-      lookups.execute(
-          () -> {
-            try {
-              found.complete(List.of(InetAddress.getAllByName(host)));
-            } catch (UnknownHostException e) {
-              found.complete(List.of());
-            }
-          });
+      lookups.execute(() -> {
+        try {
+          found.complete(List.of(InetAddress.getAllByName(host)));
+        } catch (UnknownHostException e) {
+          found.complete(List.of());
+        }
+      });
     } catch (RejectedExecutionException e) {
       found.complete(List.of());
     }

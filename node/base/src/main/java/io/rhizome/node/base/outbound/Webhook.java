@@ -48,11 +48,10 @@ public record Webhook(String url, String urlSecret, String tokenSecret, String c
   public HttpTarget target(NodeSecrets secrets) throws IOException {
     URI address =
         parseUrl(urlSecret.isEmpty() ? url : secrets.read(urlSecret))
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "the secret '%s' must hold an HTTP URL without a user or password"
-                            .formatted(urlSecret)));
+            .orElseThrow(() ->
+                new IOException(
+                    "the secret '%s' must hold an HTTP URL without a user or password"
+                        .formatted(urlSecret)));
     if (!ca.isEmpty() && !"https".equals(address.getScheme())) {
       throw new IOException(
           "the secret '%s' must hold an https:// URL, because the document has a ca"

@@ -53,13 +53,12 @@ final class QueueSegment {
     segment.endOffset = Files.size(segment.file);
     segment.end = Long.MAX_VALUE;
     long[] tornBytes = {0};
-    segment.walk(
-        (sequence, content, checksum) -> {
-          // A crash may leave zeros in place of a record's end.
-          boolean torn = checksum(content) != checksum && content[content.length - 1] == 0;
-          tornBytes[0] = torn ? HEADER_BYTES + content.length : 0;
-          return true;
-        });
+    segment.walk((sequence, content, checksum) -> {
+      // A crash may leave zeros in place of a record's end.
+      boolean torn = checksum(content) != checksum && content[content.length - 1] == 0;
+      tornBytes[0] = torn ? HEADER_BYTES + content.length : 0;
+      return true;
+    });
     if (tornBytes[0] > 0) {
       segment.end--;
       segment.endOffset -= tornBytes[0];
@@ -150,11 +149,10 @@ final class QueueSegment {
    */
   void read(long from, Predicate<DiskQueue.Entry> reader) throws IOException {
     if (from < end) {
-      walk(
-          (sequence, content, checksum) ->
-              sequence < from
-                  || checksum(content) != checksum
-                  || reader.test(new DiskQueue.Entry(sequence, content)));
+      walk((sequence, content, checksum) ->
+          sequence < from
+              || checksum(content) != checksum
+              || reader.test(new DiskQueue.Entry(sequence, content)));
     }
   }
 
@@ -164,12 +162,11 @@ final class QueueSegment {
       head = end;
       headOffset = endOffset;
     } else if (next > head) {
-      walk(
-          (sequence, content, checksum) -> {
-            head++;
-            headOffset += HEADER_BYTES + content.length;
-            return head < next;
-          });
+      walk((sequence, content, checksum) -> {
+        head++;
+        headOffset += HEADER_BYTES + content.length;
+        return head < next;
+      });
     }
   }
 

@@ -121,11 +121,10 @@ final class TimerGrid {
   }
 
   private void startThread(Queue<Runnable> tasks) {
-    threads.execute(
-        () -> {
-          for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
-            task.run();
-          }
-        });
+    threads.execute(() -> {
+      for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+        task.run();
+      }
+    });
   }
 }

@@ -371,10 +371,9 @@ class NodeConfigTest {
             "[fd00::1]:443",
             "fd00::1",
             "[fd00::1]:7700")
-        .forEach(
-            (text, meant) ->
-                assertThat(new NodeConfig.Listen("::", 7700, text).advertised("other"))
-                    .hasToString(meant));
+        .forEach((text, meant) ->
+            assertThat(new NodeConfig.Listen("::", 7700, text).advertised("other"))
+                .hasToString(meant));
     for (String wrong : List.of("gate:https", "gate:0", "https://gate", "a b")) {
       assertThat(
               ConfigReport.withoutFile(Path.of("/node"), Map.of("RHIZOME_MESH_ADVERTISE", wrong))

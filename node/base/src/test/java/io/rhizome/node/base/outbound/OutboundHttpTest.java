@@ -61,18 +61,17 @@ class OutboundHttpTest {
   private PostResponse postAnsweredWith(String response) throws Exception {
     ServerSocket server = open(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
     var unused =
-        CompletableFuture.runAsync(
-            () -> {
-              try (Socket socket = server.accept()) {
-                int read = 0;
-                while (read != 1 && read >= 0) {
-                  read = socket.getInputStream().read();
-                }
-                socket.getOutputStream().write(response.getBytes(StandardCharsets.UTF_8));
-              } catch (IOException e) {
-                throw new AssertionError(e);
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          try (Socket socket = server.accept()) {
+            int read = 0;
+            while (read != 1 && read >= 0) {
+              read = socket.getInputStream().read();
+            }
+            socket.getOutputStream().write(response.getBytes(StandardCharsets.UTF_8));
+          } catch (IOException e) {
+            throw new AssertionError(e);
+          }
+        });
     return post(URI.create("http://127.0.0.1:" + server.getLocalPort()), "");
   }
 

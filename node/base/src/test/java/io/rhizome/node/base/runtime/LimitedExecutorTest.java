@@ -63,11 +63,10 @@ class LimitedExecutorTest {
 
   @Test
   void closingInterruptsTheRunningTaskAloneAndDropsTheOthers() {
-    executor.execute(
-        () -> {
-          executor.close();
-          done.add(Thread.currentThread().isInterrupted());
-        });
+    executor.execute(() -> {
+      executor.close();
+      done.add(Thread.currentThread().isInterrupted());
+    });
     executor.execute(() -> done.add("dropped"));
 
     borrowed.forEach(Runnable::run);

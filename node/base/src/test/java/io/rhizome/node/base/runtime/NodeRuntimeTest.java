@@ -34,11 +34,10 @@ class NodeRuntimeTest {
     ThreadLocal<String> origin = new InheritableThreadLocal<>();
     CompletableFuture<Boolean> inherited = new CompletableFuture<>();
     Thread job =
-        new Thread(
-            () -> {
-              origin.set("job");
-              executor.execute(() -> inherited.complete(origin.get() != null));
-            });
+        new Thread(() -> {
+          origin.set("job");
+          executor.execute(() -> inherited.complete(origin.get() != null));
+        });
     job.setPriority(Thread.MIN_PRIORITY);
     job.start();
     return inherited.join();

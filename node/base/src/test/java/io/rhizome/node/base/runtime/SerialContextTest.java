@@ -14,22 +14,20 @@ class SerialContextTest {
 
   @Test
   void runsATaskThatAnotherSubmitsAfterThatOne() {
-    context.execute(
-        () -> {
-          context.execute(() -> done.add("second"));
-          context.drain();
-          done.add("first");
-        });
+    context.execute(() -> {
+      context.execute(() -> done.add("second"));
+      context.drain();
+      done.add("first");
+    });
 
     assertThat(done).containsExactly("first", "second");
   }
 
   @Test
   void runsQueuedTasksBeforeALaterOneAndGoesOnAfterADefect() {
-    context.executeLater(
-        () -> {
-          throw new IllegalStateException();
-        });
+    context.executeLater(() -> {
+      throw new IllegalStateException();
+    });
     assertThat(done).isEmpty();
 
     context.execute(() -> done.add("later"));

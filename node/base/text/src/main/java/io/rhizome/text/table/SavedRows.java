@@ -35,11 +35,8 @@ public record SavedRows(SavedText file, char separator, boolean quoted) {
             .filter(line -> !line.isBlank() && !isComment(line.strip()))
             .limit(SAMPLED_LINES)
             .map(line -> ENCLOSED.matcher(line).replaceAll(""))
-            .map(
-                line ->
-                    line.strip().contains(" ")
-                        ? SPACED_DECIMAL.matcher(line).replaceAll("0")
-                        : line)
+            .map(line ->
+                line.strip().contains(" ") ? SPACED_DECIMAL.matcher(line).replaceAll("0") : line)
             .toList();
     int needed = lines.size() < 2 ? 1 : Math.max(2, lines.size() / 2);
     String declared = CsvRecords.declaredSeparator(head);

@@ -127,12 +127,11 @@ public final class SavedTable {
             .filter(row -> row.line() >= firstLine)
             .min(
                 Comparator.comparingLong(Header::line)
-                    .thenComparingInt(
-                        row ->
-                            row.separator() == ','
-                                    && row.cells().stream().anyMatch(cell -> cell.contains(";"))
-                                ? 0
-                                : -row.cells().size()))
+                    .thenComparingInt(row ->
+                        row.separator() == ','
+                                && row.cells().stream().anyMatch(cell -> cell.contains(";"))
+                            ? 0
+                            : -row.cells().size()))
             .orElseThrow(() -> new ConfigException(file.name() + ": has no readable rows"));
     if (first.cells().size() > 2
         && IntStream.range(0, first.cells().size())
@@ -180,9 +179,8 @@ public final class SavedTable {
     List<Header> rows = candidates(file.head());
     String key =
         keys.stream()
-            .filter(
-                wanted ->
-                    rows.stream().anyMatch(row -> row.cells().stream().anyMatch(hasKey(wanted))))
+            .filter(wanted ->
+                rows.stream().anyMatch(row -> row.cells().stream().anyMatch(hasKey(wanted))))
             .findFirst()
             .orElse(keys.get(0));
     return of(file, rows, hasKey(key), "has no header with a column '%s'".formatted(key));
@@ -221,22 +219,19 @@ public final class SavedTable {
     return matches.stream()
         .filter(row -> row.width() > 1)
         .min(Comparator.comparingLong(Header::line).thenComparingLong(row -> -row.width()))
-        .filter(
-            row ->
-                row.line() == matches.stream().mapToLong(Header::line).min().orElse(0)
-                    || isFirstWide(row, rows))
-        .or(
-            () ->
-                matches.stream()
-                    .min(
-                        Comparator.comparingLong(Header::line)
-                            .thenComparingInt(row -> -row.cells().size())))
+        .filter(row ->
+            row.line() == matches.stream().mapToLong(Header::line).min().orElse(0)
+                || isFirstWide(row, rows))
+        .or(() ->
+            matches.stream()
+                .min(
+                    Comparator.comparingLong(Header::line)
+                        .thenComparingInt(row -> -row.cells().size())))
         // A file with one column has no separator, so its texts may hold commas without quotes.
-        .map(
-            row ->
-                row.cells().size() == 1
-                    ? new Header(CsvRecords.NO_SEPARATOR, row.line(), row.cells())
-                    : row);
+        .map(row ->
+            row.cells().size() == 1
+                ? new Header(CsvRecords.NO_SEPARATOR, row.line(), row.cells())
+                : row);
   }
 
   /** Returns whether a row begins a table: those above it have one cell, and the next has more. */
@@ -281,23 +276,21 @@ public final class SavedTable {
         rows.stream()
             .filter(row -> row.width() > 1 && isFirstWide(row, rows))
             .min(Comparator.comparingLong(Header::line).thenComparingLong(row -> -row.width()))
-            .or(
-                () ->
-                    rows.stream()
-                        .max(
-                            Comparator.comparingLong(Header::width)
-                                .thenComparingLong(row -> -row.line())));
+            .or(() ->
+                rows.stream()
+                    .max(
+                        Comparator.comparingLong(Header::width)
+                            .thenComparingLong(row -> -row.line())));
     String found =
         likeliest
-            .map(
-                row ->
-                    "line %d has %s"
-                        .formatted(
-                            row.line(),
-                            row.cells().stream()
-                                .limit(MAX_LISTED)
-                                .map(Excerpt::of)
-                                .collect(Collectors.joining(", "))))
+            .map(row ->
+                "line %d has %s"
+                    .formatted(
+                        row.line(),
+                        row.cells().stream()
+                            .limit(MAX_LISTED)
+                            .map(Excerpt::of)
+                            .collect(Collectors.joining(", "))))
             .orElse("it has no readable rows");
     return new ConfigException("%s: %s; %s".formatted(file.name(), absent, found));
   }
@@ -320,10 +313,8 @@ public final class SavedTable {
   /** Returns the index of the column with the first of the {@link ColumnName#key keys} present. */
   public OptionalInt indexOf(List<String> keys) {
     return keys.stream()
-        .flatMapToInt(
-            key ->
-                IntStream.range(0, columns().size())
-                    .filter(i -> hasKey(key).test(columns().get(i))))
+        .flatMapToInt(key ->
+            IntStream.range(0, columns().size()).filter(i -> hasKey(key).test(columns().get(i))))
         .findFirst();
   }
 

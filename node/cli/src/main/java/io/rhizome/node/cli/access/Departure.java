@@ -133,12 +133,11 @@ public final class Departure {
     return nodes().stream()
         .filter(node -> node.getSelf() && node.getNodeId().equals(id))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new ConfigException(
-                    "another node answers at "
-                        + policy.node.address
-                        + "; name this one's address with --node"));
+        .orElseThrow(() ->
+            new ConfigException(
+                "another node answers at "
+                    + policy.node.address
+                    + "; name this one's address with --node"));
   }
 
   private List<NodeInfo> nodes() {

@@ -34,10 +34,9 @@ record KnownVersions(List<ModelSignature> unseen, List<ModelSignature> all) {
     if (!silent.isEmpty()) {
       policy.list(Kind.UPGRADE.text()).values().stream()
           .flatMap(upgrade -> CanonicalJson.read(upgrade.body()).path("releases").valueStream())
-          .forEach(
-              release ->
-                  versions.add(
-                      version(SignedManifest.RELEASE_NAME, 1, release.path("manifest").asText())));
+          .forEach(release ->
+              versions.add(
+                  version(SignedManifest.RELEASE_NAME, 1, release.path("manifest").asText())));
     }
     silent.stream()
         .flatMap(node -> node.getModelsList().stream())
@@ -94,10 +93,9 @@ record KnownVersions(List<ModelSignature> unseen, List<ModelSignature> all) {
   static String describe(ModelSignature version, List<Digest> verified, List<NodeInfo> nodes) {
     List<String> reporters =
         nodes.stream()
-            .filter(
-                node ->
-                    node.getModelsList().stream()
-                        .anyMatch(held -> held.getManifestId().equals(version.getManifestId())))
+            .filter(node ->
+                node.getModelsList().stream()
+                    .anyMatch(held -> held.getManifestId().equals(version.getManifestId())))
             .map(NodeChoice::name)
             .sorted()
             .toList();

@@ -71,12 +71,11 @@ record LastCopies(NodeInfo node, List<NodeInfo> all) {
 
   private Stream<NodeInfo> others() {
     return all.stream()
-        .filter(
-            other ->
-                NodeChoice.isUp(other)
-                    && !isDrained(other)
-                    && RightsLabels.read(other).coversTenants(RightsLabels.read(node))
-                    && !other.getNodeId().equals(node.getNodeId()));
+        .filter(other ->
+            NodeChoice.isUp(other)
+                && !isDrained(other)
+                && RightsLabels.read(other).coversTenants(RightsLabels.read(node))
+                && !other.getNodeId().equals(node.getNodeId()));
   }
 
   private static boolean has(NodeInfo other, ModelHeld held) {
@@ -85,11 +84,10 @@ record LastCopies(NodeInfo node, List<NodeInfo> all) {
 
   private static Stream<ModelHeld> copies(NodeInfo other, ModelHeld held) {
     return other.getModelsList().stream()
-        .filter(
-            copy ->
-                isOfEngine(held)
-                    ? copy.getName().equals(held.getName())
-                    : copy.getManifestId().equals(held.getManifestId()));
+        .filter(copy ->
+            isOfEngine(held)
+                ? copy.getName().equals(held.getName())
+                : copy.getManifestId().equals(held.getManifestId()));
   }
 
   private static boolean isServed(ModelHeld held) {

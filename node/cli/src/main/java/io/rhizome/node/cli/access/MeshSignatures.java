@@ -116,15 +116,13 @@ record MeshSignatures(
   /** Returns the names of the holders of each version whose signature passes a test. */
   SortedMap<String, SortedSet<String>> holders(Predicate<ModelSignature> test) {
     SortedMap<String, SortedSet<String>> holders = new TreeMap<>(new NaturalOrder());
-    stored.forEach(
-        (node, signatures) ->
-            signatures.stream()
-                .filter(test)
-                .forEach(
-                    each ->
-                        holders
-                            .computeIfAbsent(describe(each), first -> new TreeSet<>())
-                            .add(NodeChoice.name(node))));
+    stored.forEach((node, signatures) ->
+        signatures.stream()
+            .filter(test)
+            .forEach(each ->
+                holders
+                    .computeIfAbsent(describe(each), first -> new TreeSet<>())
+                    .add(NodeChoice.name(node))));
     return holders;
   }
 
@@ -177,22 +175,20 @@ record MeshSignatures(
   Map<NodeInfo, String> sign(
       NodeOption entry, Predicate<ModelSignature> chosen, Identity operator) {
     Map<NodeInfo, ModelSignatures> requests = new LinkedHashMap<>();
-    stored.forEach(
-        (node, signatures) -> {
-          List<ModelSignature> signed =
-              signatures.stream()
-                  .filter(chosen)
-                  .map(
-                      old ->
-                          old.toBuilder()
-                              .setSigner(ByteString.copyFrom(operator.nodeId().bytes()))
-                              .setSignature(ByteString.copyFrom(operator.sign(signedBytes(old))))
-                              .build())
-                  .toList();
-          if (!signed.isEmpty()) {
-            requests.put(node, ModelSignatures.newBuilder().addAllSignatures(signed).build());
-          }
-        });
+    stored.forEach((node, signatures) -> {
+      List<ModelSignature> signed =
+          signatures.stream()
+              .filter(chosen)
+              .map(old ->
+                  old.toBuilder()
+                      .setSigner(ByteString.copyFrom(operator.nodeId().bytes()))
+                      .setSignature(ByteString.copyFrom(operator.sign(signedBytes(old))))
+                      .build())
+              .toList();
+      if (!signed.isEmpty()) {
+        requests.put(node, ModelSignatures.newBuilder().addAllSignatures(signed).build());
+      }
+    });
     Map<NodeInfo, String> failed = new LinkedHashMap<>();
     NodeAnswer.askEach(
             entry,

@@ -45,27 +45,25 @@ final class ModelRightsWarnings {
     }
     limited
         .stored()
-        .forEach(
-            (node, stored) -> {
-              List<String> excluded =
-                  stored.stream()
-                      .map(ModelSignature::getName)
-                      .filter(model -> !rights.allowsModel(model))
-                      .distinct()
-                      .sorted()
-                      .toList();
-              if (!excluded.isEmpty()) {
-                String name = NodeChoice.name(node);
-                warnings.add(
-                    "%s still stores %s; delete each with `rhizome model unload MODEL --on %s`, and then `rhizome model rm MODEL --on %s`"
-                        .formatted(name, Names.some(excluded, MAX_NAMED_MODELS), name, name));
-              }
-            });
+        .forEach((node, stored) -> {
+          List<String> excluded =
+              stored.stream()
+                  .map(ModelSignature::getName)
+                  .filter(model -> !rights.allowsModel(model))
+                  .distinct()
+                  .sorted()
+                  .toList();
+          if (!excluded.isEmpty()) {
+            String name = NodeChoice.name(node);
+            warnings.add(
+                "%s still stores %s; delete each with `rhizome model unload MODEL --on %s`, and then `rhizome model rm MODEL --on %s`"
+                    .formatted(name, Names.some(excluded, MAX_NAMED_MODELS), name, name));
+          }
+        });
     limited
         .silent()
-        .forEach(
-            (node, why) ->
-                warnings.add("%s may still store excluded models: %s".formatted(node, why)));
+        .forEach((node, why) ->
+            warnings.add("%s may still store excluded models: %s".formatted(node, why)));
     return warnings.stream().map(Printable::escape).toList();
   }
 }

@@ -117,26 +117,23 @@ public final class ModelSignCommand implements Callable<Integer> {
       } else {
         found
             .silent()
-            .forEach(
-                (node, why) ->
-                    faults.add(
-                        "the models on %s keep their signatures: %s; `operator rm` lets those stand that you have signed elsewhere"
-                            .formatted(node, why)));
+            .forEach((node, why) ->
+                faults.add(
+                    "the models on %s keep their signatures: %s; `operator rm` lets those stand that you have signed elsewhere"
+                        .formatted(node, why)));
       }
       if (!dryRun) {
         found
             .sign(policy.node, chosen, operator)
-            .forEach(
-                (node, why) -> {
-                  faults.add("signing on %s failed: %s".formatted(NodeChoice.name(node), why));
-                  found.stored().remove(node);
-                });
+            .forEach((node, why) -> {
+              faults.add("signing on %s failed: %s".formatted(NodeChoice.name(node), why));
+              found.stored().remove(node);
+            });
       }
       found
           .holders(chosen)
-          .forEach(
-              (version, holders) ->
-                  signed.computeIfAbsent(version, first -> new TreeSet<>()).addAll(holders));
+          .forEach((version, holders) ->
+              signed.computeIfAbsent(version, first -> new TreeSet<>()).addAll(holders));
       print(signed);
     }
     return faults.isEmpty() ? 0 : ExitStatus.FAILED;
@@ -192,11 +189,10 @@ public final class ModelSignCommand implements Callable<Integer> {
         names
             .find(EnrollmentKind.OPERATOR.text(), name)
             .or(() -> names.find(EnrollmentKind.REVOKED.text(), name))
-            .orElseThrow(
-                () ->
-                    new ConfigException(
-                        "--signed-by: no operator is or was called '%s'; see `rhizome operator ls`"
-                            .formatted(name)));
+            .orElseThrow(() ->
+                new ConfigException(
+                    "--signed-by: no operator is or was called '%s'; see `rhizome operator ls`"
+                        .formatted(name)));
     return Set.of(key.name());
   }
 
@@ -222,10 +218,9 @@ public final class ModelSignCommand implements Callable<Integer> {
       out.println(Json.document(json));
       return;
     }
-    signed.forEach(
-        (model, nodes) ->
-            out.println(
-                (dryRun ? "would sign " : "signed ") + model + " on " + String.join(", ", nodes)));
+    signed.forEach((model, nodes) ->
+        out.println(
+            (dryRun ? "would sign " : "signed ") + model + " on " + String.join(", ", nodes)));
     if (signed.isEmpty() && faults.isEmpty()) {
       out.println("no model needs your signature");
     }

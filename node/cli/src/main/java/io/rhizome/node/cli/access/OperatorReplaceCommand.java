@@ -209,22 +209,20 @@ final class OperatorReplaceCommand implements Callable<Integer> {
       }
     }
     Set<String> leaving = leaving(view, oldId);
-    leaving.forEach(
-        id ->
-            say(
-                "revokes %s, with its sign-ins"
-                    .formatted(names.text(EnrollmentKind.OPERATOR.key(id)))));
+    leaving.forEach(id ->
+        say(
+            "revokes %s, with its sign-ins"
+                .formatted(names.text(EnrollmentKind.OPERATOR.key(id)))));
     List<Digest> affected = found.ids(each -> isAffected(each, view, leaving));
     known.all().stream()
         .filter(
             each -> known.unseen().contains(each) || affected.contains(MeshSignatures.idOf(each)))
-        .forEach(
-            each ->
-                say(
-                    keptManifests.contains(MeshSignatures.idOf(each))
-                        ? "keeps " + KnownVersions.describe(each, verified, nodes)
-                        : "ends this key's signature of %s: it runs on where it is loaded, and no node loads it again"
-                            .formatted(MeshSignatures.describe(each))));
+        .forEach(each ->
+            say(
+                keptManifests.contains(MeshSignatures.idOf(each))
+                    ? "keeps " + KnownVersions.describe(each, verified, nodes)
+                    : "ends this key's signature of %s: it runs on where it is loaded, and no node loads it again"
+                        .formatted(MeshSignatures.describe(each))));
     for (Resource grant : RevocationEffects.grantsOf(leaving::contains, view)) {
       if (grant.key().kind().equals(EnrollmentKind.TOKEN.text())) {
         say((keptGrants.contains(grant.key()) ? "keeps " : "deletes ") + grant.key());
@@ -239,11 +237,10 @@ final class OperatorReplaceCommand implements Callable<Integer> {
     }
     nodes.stream()
         .filter(node -> !found.stored().containsKey(node))
-        .forEach(
-            node ->
-                say(
-                    "%s is away, and trusts the old key until it returns or gets a bundle"
-                        .formatted(NodeChoice.name(node))));
+        .forEach(node ->
+            say(
+                "%s is away, and trusts the old key until it returns or gets a bundle"
+                    .formatted(NodeChoice.name(node))));
     return found;
   }
 
@@ -259,11 +256,10 @@ final class OperatorReplaceCommand implements Callable<Integer> {
     if (text.contains("/")) {
       keptGrants.add(
           view.find(names.find(text))
-              .orElseThrow(
-                  () ->
-                      new ConfigException(
-                          "--keep: policy has no %s; --dry-run lists what you can keep"
-                              .formatted(text)))
+              .orElseThrow(() ->
+                  new ConfigException(
+                      "--keep: policy has no %s; --dry-run lists what you can keep"
+                          .formatted(text)))
               .key());
       return;
     }
@@ -351,11 +347,10 @@ final class OperatorReplaceCommand implements Callable<Integer> {
         found.stored().keySet().retainAll(failed.keySet());
         failed = found.sign(policy.node, chosen, next);
       }
-      failed.forEach(
-          (node, why) ->
-              say(
-                  "%s keeps the old signatures (%s); to replace them, run `rhizome model sign`"
-                      .formatted(NodeChoice.name(node), why)));
+      failed.forEach((node, why) ->
+          say(
+              "%s keeps the old signatures (%s); to replace them, run `rhizome model sign`"
+                  .formatted(NodeChoice.name(node), why)));
     }
   }
 

@@ -120,10 +120,9 @@ final class QueueRetirement {
   /** Names the pipelines of which a node that cannot be asked may have results. */
   static List<String> unknownQueues(PolicyView view, NodeInfo node) {
     return pipelinesWithQueues(view, node).stream()
-        .map(
-            pipeline ->
-                "%s does not answer, and may have queued results of pipeline %s"
-                    .formatted(NodeChoice.name(node), pipeline))
+        .map(pipeline ->
+            "%s does not answer, and may have queued results of pipeline %s"
+                .formatted(NodeChoice.name(node), pipeline))
         .toList();
   }
 
@@ -131,10 +130,9 @@ final class QueueRetirement {
   static List<String> ofUnseenNode(PolicyOption policy) throws IOException {
     try (PolicyView view = policy.openExcerpt()) {
       return pipelinesWithQueues(view)
-          .map(
-              spec ->
-                  "the called node has never seen it, and it may have queued results of pipeline "
-                      + spec.name())
+          .map(spec ->
+              "the called node has never seen it, and it may have queued results of pipeline "
+                  + spec.name())
           .toList();
     }
   }

@@ -90,9 +90,8 @@ final class RecoveryCodeCommand implements Callable<Integer> {
 
   private static Optional<Resource> current(PolicyView view) {
     return view.snapshot().list(EnrollmentKind.OPERATOR.text()).values().stream()
-        .filter(
-            entry ->
-                EntryBody.parse(entry.key(), entry.body()).name().equals(RecoveryCode.OPERATOR))
+        .filter(entry ->
+            EntryBody.parse(entry.key(), entry.body()).name().equals(RecoveryCode.OPERATOR))
         .findFirst();
   }
 
@@ -101,10 +100,9 @@ final class RecoveryCodeCommand implements Callable<Integer> {
     PolicyNames names = new PolicyNames(view);
     return view.snapshot().list(EnrollmentKind.OPERATOR.text()).values().stream()
         .filter(entry -> entry.author().endsWith(":" + code.key().name()))
-        .map(
-            entry ->
-                "%s was restored with it, and stays valid until `rhizome operator rm %<s`"
-                    .formatted(names.name(entry.key())))
+        .map(entry ->
+            "%s was restored with it, and stays valid until `rhizome operator rm %<s`"
+                .formatted(names.name(entry.key())))
         .toList();
   }
 }

@@ -367,16 +367,13 @@ final class Retirement {
     List<String> voters = voters();
     long others =
         nodes().stream()
-            .filter(
-                node ->
-                    NodeChoice.isUp(node)
-                        && !node.getNodeId().equals(id)
-                        && voters.contains(node.getNodeId()))
+            .filter(node ->
+                NodeChoice.isUp(node)
+                    && !node.getNodeId().equals(id)
+                    && voters.contains(node.getNodeId()))
             // If this node keeps its vote to the end, another that retires may do so too.
-            .filter(
-                node ->
-                    !voters.contains(id)
-                        || !node.getLabelsOrDefault("drained", "").equals("retiring"))
+            .filter(node ->
+                !voters.contains(id) || !node.getLabelsOrDefault("drained", "").equals("retiring"))
             .count();
     return others > voters.size() / 2;
   }

@@ -126,17 +126,14 @@ final class Revocation {
             : names.present(EnrollmentKind.REVOKED.text(), name).stream()
                 .filter(revoked -> revoked.version() > view.version(EnrollmentKind.MESH_KEY.only()))
                 .findFirst();
-    unfinished.ifPresent(
-        revoked ->
-            CommittedLine.print(
-                EnrollmentKind.NODE.key(revoked.key().name()),
-                "Node/"
-                    + names.name(revoked.key())
-                    + " was removed before, and the mesh key is now",
-                "rotated",
-                view.propose(List.of(RotateKeyCommand.rotation())),
-                policy.json,
-                out));
+    unfinished.ifPresent(revoked ->
+        CommittedLine.print(
+            EnrollmentKind.NODE.key(revoked.key().name()),
+            "Node/" + names.name(revoked.key()) + " was removed before, and the mesh key is now",
+            "rotated",
+            view.propose(List.of(RotateKeyCommand.rotation())),
+            policy.json,
+            out));
     return unfinished.isPresent();
   }
 

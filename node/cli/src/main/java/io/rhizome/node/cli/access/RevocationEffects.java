@@ -77,18 +77,15 @@ final class RevocationEffects {
         .holders(
             lost.and(
                 each -> MeshSignatures.counts(each, before) && !MeshSignatures.counts(each, after)))
-        .forEach(
-            (model, nodes) ->
-                effects.add(
-                    "%s on %s has this key's signature"
-                        .formatted(model, String.join(", ", nodes))));
+        .forEach((model, nodes) ->
+            effects.add(
+                "%s on %s has this key's signature".formatted(model, String.join(", ", nodes))));
     known.unseen().stream()
         .filter(lost)
-        .forEach(
-            each ->
-                effects.add(
-                    MeshSignatures.describe(each)
-                        + " may have this key's signature on a node that does not answer"));
+        .forEach(each ->
+            effects.add(
+                MeshSignatures.describe(each)
+                    + " may have this key's signature on a node that does not answer"));
     if (!effects.isEmpty()) {
       effects.add(
           "such models keep running, but no node loads them again, or upgrades to such a release: for each that you trust, run `rhizome model sign --signed-by %s NAME:VERSION`"
@@ -96,9 +93,8 @@ final class RevocationEffects {
     }
     signatures
         .silent()
-        .forEach(
-            (node, why) ->
-                effects.add("the signatures on %s are unknown: %s".formatted(node, why)));
+        .forEach((node, why) ->
+            effects.add("the signatures on %s are unknown: %s".formatted(node, why)));
     return effects;
   }
 
@@ -106,12 +102,11 @@ final class RevocationEffects {
   static List<String> ofGrants(String id, PolicyView view, PolicyNames names) {
     return grantsOf(id::equals, view).stream()
         .filter(grant -> !grant.key().name().equals(id))
-        .map(
-            grant ->
-                describe(grant, names)
-                    + (grant.key().kind().equals(EnrollmentKind.TOKEN.text())
-                        ? ", and ends with it"
-                        : ", and stays valid"))
+        .map(grant ->
+            describe(grant, names)
+                + (grant.key().kind().equals(EnrollmentKind.TOKEN.text())
+                    ? ", and ends with it"
+                    : ", and stays valid"))
         .toList();
   }
 
@@ -141,9 +136,8 @@ final class RevocationEffects {
     return found.getSilentNodesCount() > 0 || !NodeChoice.isUp(node)
         ? QueueRetirement.unknownQueues(view, node)
         : QueueRetirement.onNode(found, node).stream()
-            .map(
-                backlog ->
-                    BacklogLosses.describe(backlog) + ", which a revoked node does not deliver")
+            .map(backlog ->
+                BacklogLosses.describe(backlog) + ", which a revoked node does not deliver")
             .toList();
   }
 }

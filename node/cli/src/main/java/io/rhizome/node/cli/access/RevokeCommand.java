@@ -137,10 +137,9 @@ public final class RevokeCommand implements Callable<Integer> {
   private List<NodeInfo> stillEnrolled(List<NodeInfo> nodes, String revoked) {
     try (PolicyView now = policy.openExcerpt()) {
       return nodes.stream()
-          .filter(
-              node ->
-                  node.getNodeId().equals(revoked)
-                      || now.find(EnrollmentKind.REVOKED.key(node.getNodeId())).isEmpty())
+          .filter(node ->
+              node.getNodeId().equals(revoked)
+                  || now.find(EnrollmentKind.REVOKED.key(node.getNodeId())).isEmpty())
           .toList();
     } catch (IOException | StatusRuntimeException e) {
       return nodes;

@@ -141,21 +141,18 @@ public final class RightsCommand implements Callable<Integer> {
       List<Change> changes = new ArrayList<>();
       SortedMap<ResourceKey, Roster.Entry> chosen = chosen(view);
       requireAnotherThatMayVote(view, chosen.keySet());
-      chosen.forEach(
-          (key, node) -> {
-            NodeRights wanted =
-                limits.applyTo(vote ? node.rights().withVote(Vote.YES) : node.rights());
-            if (limits.noVote
-                && node.rights().vote() != Vote.NO
-                && view.voters().contains(key.name())) {
-              voting.add(node);
-              wanted = wanted.withVote(Vote.ENDING);
-            }
-            if (!wanted.equals(node.rights())) {
-              changes.add(
-                  Change.put(key, EntryBody.of(node.withRights(wanted)), view.version(key)));
-            }
-          });
+      chosen.forEach((key, node) -> {
+        NodeRights wanted = limits.applyTo(vote ? node.rights().withVote(Vote.YES) : node.rights());
+        if (limits.noVote
+            && node.rights().vote() != Vote.NO
+            && view.voters().contains(key.name())) {
+          voting.add(node);
+          wanted = wanted.withVote(Vote.ENDING);
+        }
+        if (!wanted.equals(node.rights())) {
+          changes.add(Change.put(key, EntryBody.of(node.withRights(wanted)), view.version(key)));
+        }
+      });
       ExcerptIndex.splitEnrollments(changes).forEach(view::propose);
       return voting;
     }

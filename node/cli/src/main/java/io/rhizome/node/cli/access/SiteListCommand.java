@@ -85,9 +85,8 @@ final class SiteListCommand implements Callable<Integer> {
         overview.getTotals().getSitesList().stream()
             .filter(site -> site.getSite().contains(filter))
             .sorted(
-                Comparator.comparingDouble(
-                        (SiteTotals site) ->
-                            (double) site.getDetails().getPresent() / site.getNodes())
+                Comparator.comparingDouble((SiteTotals site) ->
+                        (double) site.getDetails().getPresent() / site.getNodes())
                     .thenComparing(site -> kindsAt.apply(site).isEmpty())
                     .thenComparing(SiteTotals::getSite, new NaturalOrder()))
             .toList();
@@ -98,11 +97,10 @@ final class SiteListCommand implements Callable<Integer> {
           .addAll(
               (page.isSet() ? page.select(sites) : sites)
                   .stream()
-                      .map(
-                          site ->
-                              Json.of(site)
-                                  .<ObjectNode>set(
-                                      "problems", Json.MAPPER.valueToTree(kindsAt.apply(site))))
+                      .map(site ->
+                          Json.of(site)
+                              .<ObjectNode>set(
+                                  "problems", Json.MAPPER.valueToTree(kindsAt.apply(site))))
                       .toList());
       out.println(Json.document(root));
       return 0;

@@ -107,9 +107,8 @@ final class TokenCreateCommand implements Callable<Integer> {
       ProtectionBody.in(view.snapshot())
           .ifPresent(
               root -> token.setProtection(ByteString.copyFrom(root.fingerprint().toArray())));
-      claims.forEach(
-          (label, values) ->
-              token.putLabels(label, Claim.newBuilder().addAllValues(values).build()));
+      claims.forEach((label, values) ->
+          token.putLabels(label, Claim.newBuilder().addAllValues(values).build()));
       view.propose(
           List.of(Change.put(EnrollmentKind.TOKEN.key(key.id()), body.text(), Change.ABSENT)));
       seeds.limit().ifPresent(limit -> spec.commandLine().getErr().println("note: " + limit));
@@ -124,11 +123,10 @@ final class TokenCreateCommand implements Callable<Integer> {
   private static List<NodeInfo> withoutOtherPrivateSites(List<NodeInfo> nodes, List<String> sites) {
     List<NodeInfo> useful =
         nodes.stream()
-            .filter(
-                node ->
-                    NodeChoice.isUp(node)
-                        && (node.getRelaysCount() == 0
-                            || sites.contains(node.getLabelsOrDefault("site", ""))))
+            .filter(node ->
+                NodeChoice.isUp(node)
+                    && (node.getRelaysCount() == 0
+                        || sites.contains(node.getLabelsOrDefault("site", ""))))
             .toList();
     return sites.isEmpty() || useful.isEmpty() ? nodes : useful;
   }

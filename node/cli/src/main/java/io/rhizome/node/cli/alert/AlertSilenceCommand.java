@@ -78,12 +78,11 @@ final class AlertSilenceCommand implements Callable<Integer> {
     Duration duration =
         Durations.parse(length)
             .filter(given -> given.toDays() <= 365)
-            .orElseThrow(
-                () ->
-                    new ConfigException(
-                        "--for must be a duration such as 30m or 2h, at most 365d, not '"
-                            + length
-                            + "'"));
+            .orElseThrow(() ->
+                new ConfigException(
+                    "--for must be a duration such as 30m or 2h, at most 365d, not '"
+                        + length
+                        + "'"));
     if ((alert + subject + site).isEmpty()) {
       throw new ConfigException("name an alert, --subject or --site; '*' silences all alerts");
     }
@@ -108,9 +107,8 @@ final class AlertSilenceCommand implements Callable<Integer> {
           policy.json,
           spec.commandLine().getOut());
       ApplyWarnings.of(List.of(document), view.snapshot(), view.fleet())
-          .forEach(
-              warning ->
-                  spec.commandLine().getErr().println("warning: " + Printable.escape(warning)));
+          .forEach(warning ->
+              spec.commandLine().getErr().println("warning: " + Printable.escape(warning)));
       return 0;
     }
   }

@@ -110,10 +110,8 @@ public final class CertifyCommand implements Callable<Integer> {
       Renewers renewers = view.renewers();
       certify.names =
           nodeIds.stream()
-              .filter(
-                  id ->
-                      DueCertificates.isLacking(
-                          view.snapshot(), renewers, NodeId.parse(id), siteName))
+              .filter(id ->
+                  DueCertificates.isLacking(view.snapshot(), renewers, NodeId.parse(id), siteName))
               .toList();
     }
     if (!certify.names.isEmpty()) {
@@ -281,12 +279,10 @@ public final class CertifyCommand implements Callable<Integer> {
       out.println(Json.document(made));
       return;
     }
-    certified.forEach(
-        (name, known) ->
-            out.println(
-                "certified %s for %s"
-                    .formatted(
-                        name, known.isEmpty() ? "its stable name" : String.join(", ", known))));
+    certified.forEach((name, known) ->
+        out.println(
+            "certified %s for %s"
+                .formatted(name, known.isEmpty() ? "its stable name" : String.join(", ", known))));
     out.println(
         due && certified.isEmpty()
             ? "no certificate is due"

@@ -69,13 +69,12 @@ final class DeliveredCertificates {
   static List<Change> release(
       Map<NodeInfo, Resource> installed, AdvertisedHosts advertised, HostRecords records) {
     Map<NodeId, Set<String>> further = new TreeMap<>();
-    installed.forEach(
-        (node, issued) -> {
-          NodeId id = NodeId.parse(node.getNodeId());
-          Set<String> hosts = HostNames.hostsIn(decode(issued), id);
-          hosts.removeAll(advertised.of(node));
-          further.put(id, hosts);
-        });
+    installed.forEach((node, issued) -> {
+      NodeId id = NodeId.parse(node.getNodeId());
+      Set<String> hosts = HostNames.hostsIn(decode(issued), id);
+      hosts.removeAll(advertised.of(node));
+      further.put(id, hosts);
+    });
     Set<NodeId> recorded = records.write(further);
     return installed.values().stream()
         .filter(issued -> recorded.contains(NodeId.parse(issued.key().name())))

@@ -49,9 +49,8 @@ final class HostRecords {
             .collect(Collectors.toSet());
     policy
         .list(CertifiedHosts.KIND)
-        .forEach(
-            (key, record) ->
-                stored.put(key, new Stored(CertifiedHosts.parse(record.body()), record.version())));
+        .forEach((key, record) ->
+            stored.put(key, new Stored(CertifiedHosts.parse(record.body()), record.version())));
   }
 
   /** Returns the hosts of a node's certificate in policy, or else those that were recorded. */
@@ -79,14 +78,11 @@ final class HostRecords {
    */
   Set<NodeId> write(Map<NodeId, Set<String>> hosts) {
     Map<ResourceKey, Map<NodeId, Set<String>>> changed = new TreeMap<>();
-    hosts.forEach(
-        (node, wanted) -> {
-          if (!recordedHosts(node).equals(wanted)) {
-            changed
-                .computeIfAbsent(CertifiedHosts.key(node), key -> new TreeMap<>())
-                .put(node, wanted);
-          }
-        });
+    hosts.forEach((node, wanted) -> {
+      if (!recordedHosts(node).equals(wanted)) {
+        changed.computeIfAbsent(CertifiedHosts.key(node), key -> new TreeMap<>()).put(node, wanted);
+      }
+    });
     changed.forEach(this::write);
     return hosts.keySet().stream()
         .filter(node -> recordedHosts(node).equals(hosts.get(node)))

@@ -68,11 +68,10 @@ record NewAuthority(Path directory, List<String> named, PrintWriter err) {
   private static boolean isSuffix(String host) {
     return !HostNames.isAddress(host)
         && HostNames.comparable(host)
-            .filter(
-                name ->
-                    !name.contains(".")
-                        || (InternetDomainName.isValid(name)
-                            && InternetDomainName.from(name).isRegistrySuffix()))
+            .filter(name ->
+                !name.contains(".")
+                    || (InternetDomainName.isValid(name)
+                        && InternetDomainName.from(name).isRegistrySuffix()))
             .isPresent();
   }
 

@@ -50,9 +50,8 @@ final class DriftShowCommand implements Callable<Integer> {
     Table table = new Table("SCORE", "FEATURE");
     status.getFeaturesList().stream()
         .filter(feature -> feature.getScore() > 1)
-        .forEach(
-            feature ->
-                table.row(DriftOptions.score(feature.getScore()), DriftOptions.describe(feature)));
+        .forEach(feature ->
+            table.row(DriftOptions.score(feature.getScore()), DriftOptions.describe(feature)));
     if (status.getScore() > 1 && !status.getWithheld()) {
       out.printf(
           "%n%s of %s%s%n",

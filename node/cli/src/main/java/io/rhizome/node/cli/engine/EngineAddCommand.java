@@ -95,18 +95,16 @@ final class EngineAddCommand implements Callable<Integer> {
       // The node may have had the engine under another spelling of its address.
       List<String> urls = list(client, operator).stream().map(AttachedEngine::getUrl).toList();
       before.stream()
-          .filter(
-              earlier ->
-                  earlier.getUrl().equals(engine.getUrl()) || !urls.contains(earlier.getUrl()))
+          .filter(earlier ->
+              earlier.getUrl().equals(engine.getUrl()) || !urls.contains(earlier.getUrl()))
           .flatMap(earlier -> dropped(earlier, engine).stream())
           .forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
       engine.getModelsList().stream()
           .filter(model -> !model.getKeptApart().isEmpty())
-          .forEach(
-              model ->
-                  spec.commandLine()
-                      .getErr()
-                      .println("warning: " + model.getKeptApart() + "; see `rhizome status`"));
+          .forEach(model ->
+              spec.commandLine()
+                  .getErr()
+                  .println("warning: " + model.getKeptApart() + "; see `rhizome status`"));
       spec.commandLine().getOut().println(describe(engine, client.name()));
       return 0;
     }
@@ -142,11 +140,10 @@ final class EngineAddCommand implements Callable<Integer> {
     String models =
         engine.getModelsList().stream()
             .filter(model -> engine.getOnlyCount() == 0 || model.getHidden().isEmpty())
-            .map(
-                model ->
-                    ModelNaming.meshName(model.getOwnName()).equals(model.getName())
-                        ? model.getOwnName()
-                        : model.getName())
+            .map(model ->
+                ModelNaming.meshName(model.getOwnName()).equals(model.getName())
+                    ? model.getOwnName()
+                    : model.getName())
             .collect(Collectors.joining(", "));
     String state = engine.getProblem().isEmpty() ? "no model yet" : engine.getProblem();
     return "attached %s%s to %s: %s"

@@ -134,11 +134,10 @@ public final class AnswerLines {
     List<String> answers = texts(TaskOutputs.ANSWER);
     double[] scores = numbers(TaskOutputs.SCORE);
     return IntStream.range(0, answers.size())
-        .mapToObj(
-            i -> {
-              String answer = answers.get(i).isEmpty() ? "no answer" : answers.get(i);
-              return i < scores.length ? scored(answer, scores[i]) : answer;
-            })
+        .mapToObj(i -> {
+          String answer = answers.get(i).isEmpty() ? "no answer" : answers.get(i);
+          return i < scores.length ? scored(answer, scores[i]) : answer;
+        })
         .toList();
   }
 

@@ -106,10 +106,9 @@ public final class BenchCommand implements Callable<Integer> {
   private static int millis(String option, String text) {
     return Durations.parse(text)
         .map(duration -> (int) Math.min(duration.toMillis(), Integer.MAX_VALUE))
-        .orElseThrow(
-            () ->
-                new ConfigException(
-                    "%s must be a duration such as 10s or 2m, not '%s'".formatted(option, text)));
+        .orElseThrow(() ->
+            new ConfigException(
+                "%s must be a duration such as 10s or 2m, not '%s'".formatted(option, text)));
   }
 
   private int print(Iterator<RunBenchResponse> messages) {

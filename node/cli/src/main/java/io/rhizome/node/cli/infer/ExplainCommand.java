@@ -126,11 +126,10 @@ public final class ExplainCommand implements Callable<Integer> {
       out.println(Json.document(tree));
     } else {
       print(response, out);
-      runtime.ifPresent(
-          shown ->
-              out.printf(
-                  "the chosen node computes it with %s in %s%n",
-                  shown.getRuntime(), shown.getPrecision()));
+      runtime.ifPresent(shown ->
+          out.printf(
+              "the chosen node computes it with %s in %s%n",
+              shown.getRuntime(), shown.getPrecision()));
     }
     boolean fallsBack = response.getFallbacksList().stream().anyMatch(ExplainedFallback::getChosen);
     return response.getChosen().isEmpty() && !fallsBack ? ExitStatus.FAILED : 0;

@@ -104,9 +104,8 @@ final class JobResultsCommand implements Callable<Integer> {
     try (JobInputFile file = JobInputFile.open(input, System.in)) {
       TextRows rows =
           file.rows(column, err::println)
-              .orElseThrow(
-                  () ->
-                      new ConfigException(input + ": holds no table or texts; leave out --input"));
+              .orElseThrow(() ->
+                  new ConfigException(input + ": holds no table or texts; leave out --input"));
       try (TextRows.Cursor cursor = rows.open()) {
         boolean allRows = !failedOnly && first == 0;
         ResultTable table =

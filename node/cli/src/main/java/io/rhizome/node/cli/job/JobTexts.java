@@ -47,11 +47,10 @@ record JobTexts(
       throws IOException {
     TensorMetadata input =
         textInput(model)
-            .orElseThrow(
-                () ->
-                    new ConfigException(
-                        "%s: holds texts, but model '%s' does not take a single text; leave out --column to send whole rows of a table, or pass one JSON request on each line, or a directory of images or recordings"
-                            .formatted(source.name(), model.getName())));
+            .orElseThrow(() ->
+                new ConfigException(
+                    "%s: holds texts, but model '%s' does not take a single text; leave out --column to send whole rows of a table, or pass one JSON request on each line, or a directory of images or recordings"
+                        .formatted(source.name(), model.getName())));
     long bytes = 0;
     long blanks = 0;
     long firstBlank = 0;

@@ -222,9 +222,8 @@ final class RowInputs {
   /** Returns the warnings about the rows that were observed. */
   List<String> warnings() {
     List<String> all = new ArrayList<>(warningsByColumn.values());
-    unknownByColumn.forEach(
-        (column, unknown) ->
-            unknown.warning(table.name(), table.columns().get(column)).ifPresent(all::add));
+    unknownByColumn.forEach((column, unknown) ->
+        unknown.warning(table.name(), table.columns().get(column)).ifPresent(all::add));
     return all;
   }
 

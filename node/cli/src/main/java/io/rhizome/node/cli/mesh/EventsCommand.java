@@ -109,13 +109,11 @@ public final class EventsCommand implements Callable<Integer> {
     answer.getEventsList().stream()
         .filter(event -> event.getKind().matches("node-died|site-away|site-cut-off"))
         .findFirst()
-        .map(
-            event ->
-                ReportText.minute(event.getTimeMillis() - ReportText.MINUTE_MILLIS, zone)
-                    .replace(' ', 'T'))
-        .ifPresent(
-            since ->
-                out.printf(
-                    "%nTo see which requests failed: rhizome status --mesh --since %s%n", since));
+        .map(event ->
+            ReportText.minute(event.getTimeMillis() - ReportText.MINUTE_MILLIS, zone)
+                .replace(' ', 'T'))
+        .ifPresent(since ->
+            out.printf(
+                "%nTo see which requests failed: rhizome status --mesh --since %s%n", since));
   }
 }

@@ -82,9 +82,8 @@ final class FullScreen implements AutoCloseable {
       display.update(
           lines.stream()
               .limit(rows())
-              .map(
-                  line ->
-                      new AttributedString(Printable.escape(line)).columnSubSequence(0, columns))
+              .map(line ->
+                  new AttributedString(Printable.escape(line)).columnSubSequence(0, columns))
               .toList(),
           0);
     }

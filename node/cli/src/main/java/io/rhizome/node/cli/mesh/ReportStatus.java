@@ -148,9 +148,8 @@ final class ReportStatus {
     return Durations.parse(every)
         .filter(step -> step.equals(Duration.ofMinutes(step.toMinutes())) && step.toDays() <= 7)
         .map(step -> (int) step.toMinutes())
-        .orElseThrow(
-            () ->
-                new ConfigException(
-                    "--every must be whole minutes up to 7d, such as 10m, not '" + every + "'"));
+        .orElseThrow(() ->
+            new ConfigException(
+                "--every must be whole minutes up to 7d, such as 10m, not '" + every + "'"));
   }
 }

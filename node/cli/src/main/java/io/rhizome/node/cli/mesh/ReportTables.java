@@ -74,26 +74,19 @@ record ReportTables(PrintWriter out, ZoneId zone) {
         "FIRST TOKEN P99");
     print(
         answer.getTotal().getModelsList().stream()
-            .flatMap(
-                model ->
-                    new TreeMap<>(model.getInPlaceOfMap())
-                        .entrySet().stream()
-                            .map(
-                                asked ->
-                                    List.of(
-                                        asked.getKey(),
-                                        model.getModel(),
-                                        asked.getValue().toString())))
+            .flatMap(model ->
+                new TreeMap<>(model.getInPlaceOfMap())
+                    .entrySet().stream()
+                        .map(asked ->
+                            List.of(asked.getKey(), model.getModel(), asked.getValue().toString())))
             .toList(),
         "ASKED FOR",
         "FELL BACK TO",
         "REQUESTS");
     print(
         answer.getTotal().getLinksList().stream()
-            .filter(
-                link ->
-                    link.getAttempts() + link.getFailed() > 0
-                        || !answer.getTotal().getSite().isEmpty())
+            .filter(link ->
+                link.getAttempts() + link.getFailed() > 0 || !answer.getTotal().getSite().isEmpty())
             .map(link -> linkRow(answer.getTotal(), link))
             .toList(),
         "LINK",
@@ -212,12 +205,11 @@ record ReportTables(PrintWriter out, ZoneId zone) {
   void printGaps(ReportAnswer answer) {
     print(
         answer.getMissingList().stream()
-            .map(
-                gap ->
-                    List.of(
-                        ReportText.span(gap.getFromMillis(), gap.getToMillis(), zone),
-                        gap.getSite(),
-                        ReportText.why(gap)))
+            .map(gap ->
+                List.of(
+                    ReportText.span(gap.getFromMillis(), gap.getToMillis(), zone),
+                    gap.getSite(),
+                    ReportText.why(gap)))
             .toList(),
         "MISSING REPORTS",
         "SITE",

@@ -214,13 +214,12 @@ final class TopView {
     Table table = new Table("MODEL", "LOADED", "STORED", "REQ/S");
     models.entrySet().stream()
         .sorted(Comparator.comparingDouble(model -> -model.getValue().requestsPerSecond))
-        .forEach(
-            model ->
-                table.row(
-                    model.getKey(),
-                    String.valueOf(model.getValue().loaded),
-                    String.valueOf(model.getValue().stored),
-                    decimal(model.getValue().requestsPerSecond)));
+        .forEach(model ->
+            table.row(
+                model.getKey(),
+                String.valueOf(model.getValue().loaded),
+                String.valueOf(model.getValue().stored),
+                decimal(model.getValue().requestsPerSecond)));
     return table;
   }
 
@@ -235,10 +234,8 @@ final class TopView {
     }
     totals.requestsPerSecond +=
         report.getModelsList().stream()
-            .filter(
-                model ->
-                    model.getName().equals(held.getName())
-                        && model.getVersion() == held.getVersion())
+            .filter(model ->
+                model.getName().equals(held.getName()) && model.getVersion() == held.getVersion())
             .mapToDouble(ModelActivity::getRequestsPerSecond)
             .sum();
   }
@@ -253,14 +250,12 @@ final class TopView {
         .flatMap(
             node -> report(node).getLinksList().stream().map(link -> new Row(node.getName(), link)))
         .sorted(Comparator.comparingDouble(row -> -row.link().getRequestsPerSecond()))
-        .forEach(
-            row ->
-                table.row(
-                    row.from(),
-                    names.getOrDefault(
-                        row.link().getPeer(), NodeChoice.shortId(row.link().getPeer())),
-                    millis(row.link().getRttMicros()),
-                    decimal(row.link().getRequestsPerSecond())));
+        .forEach(row ->
+            table.row(
+                row.from(),
+                names.getOrDefault(row.link().getPeer(), NodeChoice.shortId(row.link().getPeer())),
+                millis(row.link().getRttMicros()),
+                decimal(row.link().getRequestsPerSecond())));
     return table;
   }
 

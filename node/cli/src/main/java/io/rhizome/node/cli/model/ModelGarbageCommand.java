@@ -78,9 +78,8 @@ public final class ModelGarbageCommand implements Callable<Integer> {
     String verb = prefix + (dryRun ? "would delete" : "deleted");
     found
         .getVersionsList()
-        .forEach(
-            old ->
-                out.println("%s %s version %d".formatted(verb, old.getName(), old.getVersion())));
+        .forEach(old ->
+            out.println("%s %s version %d".formatted(verb, old.getName(), old.getVersion())));
     if (found.getFilesCount() > 0) {
       Table table = new Table("FILE", "BYTES", "WHY");
       for (Garbage each : found.getFilesList()) {

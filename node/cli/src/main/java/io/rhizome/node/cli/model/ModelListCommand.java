@@ -105,13 +105,12 @@ public final class ModelListCommand implements Callable<Integer> {
   private static Table engineTable(
       SortedMap<String, EngineRow> rows, SortedMap<String, String> names) {
     Table table = new Table("MODEL", "READY ON", "IDLE ON", "AWAY ON");
-    rows.forEach(
-        (model, row) ->
-            table.row(
-                model,
-                row.ready.isEmpty() && row.idle.isEmpty() ? "(down)" : names(row.ready, names),
-                names(row.idle, names),
-                names(row.away, names)));
+    rows.forEach((model, row) ->
+        table.row(
+            model,
+            row.ready.isEmpty() && row.idle.isEmpty() ? "(down)" : names(row.ready, names),
+            names(row.idle, names),
+            names(row.away, names)));
     return table;
   }
 

@@ -25,10 +25,9 @@ public final class ModelRemoveCommand extends ModelVersionsCommand {
         pushedOnly =
             asked.nodes().stream()
                 .flatMap(node -> node.getModelsList().stream())
-                .anyMatch(
-                    held ->
-                        held.getName().equals(model)
-                            && !EngineResidency.isEngineManifest(held.getManifestId()));
+                .anyMatch(held ->
+                    held.getName().equals(model)
+                        && !EngineResidency.isEngineManifest(held.getManifestId()));
       }
     }
     return super.call();

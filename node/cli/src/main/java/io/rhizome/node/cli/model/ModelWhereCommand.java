@@ -92,9 +92,8 @@ public final class ModelWhereCommand implements Callable<Integer> {
         ? places
         : places.stream()
             .sorted(
-                Comparator.comparing(
-                    place ->
-                        NodeChoice.isUp(place.node()) && place.held().getState().equals("READY")))
+                Comparator.comparing(place ->
+                    NodeChoice.isUp(place.node()) && place.held().getState().equals("READY")))
             .toList();
   }
 

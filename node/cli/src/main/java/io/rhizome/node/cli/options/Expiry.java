@@ -15,9 +15,8 @@ public final class Expiry {
   public static Duration after(String text) {
     return Durations.parse(text)
         .filter(duration -> duration.compareTo(LONGEST) <= 0)
-        .orElseThrow(
-            () ->
-                new ConfigException(
-                    "--expires must be a duration such as 12h or 30d, not '" + text + "'"));
+        .orElseThrow(() ->
+            new ConfigException(
+                "--expires must be a duration such as 12h or 30d, not '" + text + "'"));
   }
 }

@@ -85,12 +85,11 @@ public final class NodesChoice {
     }
     known.stream()
         .filter(info -> !NodeChoice.isUp(info) && matters.test(info))
-        .forEach(
-            info ->
-                err.println(
-                    "warning: "
-                        + NodeChoice.name(info)
-                        + " is away; repeat the command when it is back"));
+        .forEach(info ->
+            err.println(
+                "warning: "
+                    + NodeChoice.name(info)
+                    + " is away; repeat the command when it is back"));
     return onEach(known.stream().filter(NodeChoice::isUp).toList(), err, action);
   }
 

@@ -63,11 +63,10 @@ public record OtherNodes(UserMesh mesh, Path services, Map<String, String> envir
         .filter(Files::exists)
         .findFirst()
         .or(this::joined)
-        .or(
-            () ->
-                service()
-                    .map(directory -> directory.resolve(NodeConfig.FILE))
-                    .filter(Files::isReadable));
+        .or(() ->
+            service()
+                .map(directory -> directory.resolve(NodeConfig.FILE))
+                .filter(Files::isReadable));
   }
 
   /** Returns the key of the node that this user owns, if there is one. */

@@ -55,10 +55,9 @@ public final class ErrorText {
     // Netty's epoll transport throws its own type.
     String reason =
         Causes.of(failure)
-            .filter(
-                cause ->
-                    cause instanceof BindException
-                        || String.valueOf(cause.getMessage()).startsWith("bind(..) failed"))
+            .filter(cause ->
+                cause instanceof BindException
+                    || String.valueOf(cause.getMessage()).startsWith("bind(..) failed"))
             .map(cause -> String.valueOf(cause.getMessage()))
             .reduce((outer, inner) -> inner)
             .orElse(null);

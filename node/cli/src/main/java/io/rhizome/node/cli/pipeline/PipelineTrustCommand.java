@@ -44,11 +44,10 @@ final class PipelineTrustCommand implements Callable<Integer> {
       String body =
           view.snapshot()
               .get(Kind.PIPELINE.text(), name)
-              .orElseThrow(
-                  () ->
-                      new ConfigException(
-                          "there is no pipeline '%s'; `rhizome pipeline ls` lists them"
-                              .formatted(name)))
+              .orElseThrow(() ->
+                  new ConfigException(
+                      "there is no pipeline '%s'; `rhizome pipeline ls` lists them"
+                          .formatted(name)))
               .body();
       PlannedChange planned =
           PlannedChange.of(

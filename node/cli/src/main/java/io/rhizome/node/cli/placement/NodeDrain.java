@@ -47,10 +47,9 @@ public final class NodeDrain {
   /** Reads the value of {@code --timeout}. */
   public static Duration parseTimeout(String text) {
     return Durations.parse(text)
-        .orElseThrow(
-            () ->
-                new ConfigException(
-                    "--timeout takes a duration such as 30s or 5m, not '" + text + "'"));
+        .orElseThrow(() ->
+            new ConfigException(
+                "--timeout takes a duration such as 30s or 5m, not '" + text + "'"));
   }
 
   /**
@@ -99,11 +98,10 @@ public final class NodeDrain {
       boolean coming =
           model.getCopiesList().stream().anyMatch(copy -> copy.getState().equals("LOADING"))
               || plan.getMovesList().stream()
-                  .anyMatch(
-                      move ->
-                          move.getModel().equals(model.getName())
-                              && move.getVersion() == model.getVersion()
-                              && !move.getDeferred());
+                  .anyMatch(move ->
+                      move.getModel().equals(model.getName())
+                          && move.getVersion() == model.getVersion()
+                          && !move.getDeferred());
       if (model.getMissing() > 0 && !coming) {
         String reasons =
             new TreeMap<>(model.getObstaclesMap())

@@ -59,13 +59,10 @@ public final class DiffCommand implements Callable<Integer> {
                     lines(key, change.document().body()))));
       }
       set.pruned()
-          .forEach(
-              old ->
-                  differences.add(
-                      new Difference(
-                          old.key(),
-                          "pruned",
-                          LineDiff.of(lines(old.key(), old.body()), List.of()))));
+          .forEach(old ->
+              differences.add(
+                  new Difference(
+                      old.key(), "pruned", LineDiff.of(lines(old.key(), old.body()), List.of()))));
       print(differences);
       BacklogOption.warn(set.warnings(), spec.commandLine().getErr());
       BacklogOption.warn(BacklogOption.preview(view, changes), spec.commandLine().getErr());

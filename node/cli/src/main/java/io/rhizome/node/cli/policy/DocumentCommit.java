@@ -79,9 +79,8 @@ public record DocumentCommit(CommandLine command, boolean json, boolean dryRun, 
       ObjectNode root = Json.MAPPER.createObjectNode();
       root.put("version", version).put("dry_run", dryRun);
       var resources = root.putArray("resources");
-      effects.forEach(
-          (key, effect) ->
-              resources.addObject().put("resource", key.toString()).put("effect", effect));
+      effects.forEach((key, effect) ->
+          resources.addObject().put("resource", key.toString()).put("effect", effect));
       warnings.forEach(warning -> root.withArrayProperty("warnings").add(warning));
       out.println(Json.document(root));
       return;

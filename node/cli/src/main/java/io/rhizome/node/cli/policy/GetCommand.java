@@ -64,10 +64,9 @@ public final class GetCommand implements Callable<Integer> {
     }
     return List.of(
         view.find(names.find(wanted))
-            .orElseThrow(
-                () ->
-                    new ConfigException(
-                        wanted + " does not exist; list resources with: `rhizome policy ls`")));
+            .orElseThrow(() ->
+                new ConfigException(
+                    wanted + " does not exist; list resources with: `rhizome policy ls`")));
   }
 
   /** Returns true for kinds that {@code apply} accepts, false for the mesh's internal kinds. */

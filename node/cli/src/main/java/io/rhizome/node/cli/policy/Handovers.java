@@ -30,9 +30,8 @@ public final class Handovers {
   /** Returns the handovers of a policy. */
   public static Stream<SignatureHandover> in(PolicySnapshot policy) {
     return policy.list(EnrollmentKind.REVOKED.text()).values().stream()
-        .flatMap(
-            revoked ->
-                Stream.ofNullable(RevokedBody.parse(revoked.key(), revoked.body()).handover()));
+        .flatMap(revoked ->
+            Stream.ofNullable(RevokedBody.parse(revoked.key(), revoked.body()).handover()));
   }
 
   /** Returns what the handovers of a policy keep, without what a later revocation has ended. */

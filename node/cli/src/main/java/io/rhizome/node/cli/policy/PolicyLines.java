@@ -68,14 +68,13 @@ public record PolicyLines(List<PolicyRecord> records, Predicate<Change> shown, P
       var changes = one.putArray("changes");
       record.changes().stream()
           .filter(shown)
-          .forEach(
-              change ->
-                  changes
-                      .addObject()
-                      .put("resource", change.key().toString())
-                      .put("name", names.name(change.key()))
-                      .put("action", verb(change))
-                      .put("reason", reason(change)));
+          .forEach(change ->
+              changes
+                  .addObject()
+                  .put("resource", change.key().toString())
+                  .put("name", names.name(change.key()))
+                  .put("action", verb(change))
+                  .put("reason", reason(change)));
     }
     return root;
   }

@@ -124,10 +124,9 @@ public final class PolicyNames {
         .filter(kind -> author.substring(0, Math.max(colon, 0)).equalsIgnoreCase(kind.text()))
         .findFirst()
         .map(kind -> kind.key(author.substring(colon + 1)))
-        .map(
-            key ->
-                author.substring(0, colon + 1)
-                    + (names.containsKey(key) ? name(key) : NodeChoice.shortId(key.name())))
+        .map(key ->
+            author.substring(0, colon + 1)
+                + (names.containsKey(key) ? name(key) : NodeChoice.shortId(key.name())))
         .orElse(author);
   }
 
@@ -185,19 +184,18 @@ public final class PolicyNames {
     Optional<ResourceKey> key =
         present(kind.text(), text).isEmpty() ? Optional.empty() : find(kind.text(), text);
     return key.flatMap(view::find)
-        .orElseThrow(
-            () ->
-                new ConfigException(
-                    "no %s '%s' is enrolled%s"
-                        .formatted(
-                            kind.text().toLowerCase(Locale.ROOT),
+        .orElseThrow(() ->
+            new ConfigException(
+                "no %s '%s' is enrolled%s"
+                    .formatted(
+                        kind.text().toLowerCase(Locale.ROOT),
+                        text,
+                        Suggestions.suggestion(
+                            "",
                             text,
-                            Suggestions.suggestion(
-                                "",
-                                text,
-                                view.snapshot().list(kind.text()).values().stream()
-                                    .map(entry -> name(entry.key()))
-                                    .toList()))));
+                            view.snapshot().list(kind.text()).values().stream()
+                                .map(entry -> name(entry.key()))
+                                .toList()))));
   }
 
   private static boolean isIdPrefix(String text, String id) {

@@ -105,19 +105,17 @@ final class PolicyRestoreCommand implements Callable<Integer> {
   private static List<String> warnings(RestorePlan plan) {
     List<String> warnings = new ArrayList<>();
     plan.withheld()
-        .forEach(
-            (key, cause) ->
-                warnings.add(
-                    key
-                        + (cause == Cause.DELETED
-                            ? " was deleted after the backup, and stays deleted"
-                            : " is not restored, because it may have been deleted after the backup; if a recovery lost it, pass --credentials")));
+        .forEach((key, cause) ->
+            warnings.add(
+                key
+                    + (cause == Cause.DELETED
+                        ? " was deleted after the backup, and stays deleted"
+                        : " is not restored, because it may have been deleted after the backup; if a recovery lost it, pass --credentials")));
     plan.reenrolled()
-        .forEach(
-            key ->
-                warnings.add(
-                    "%s is revoked in the backup, but the new founding enrolled it; run: rhizome node revoke %s"
-                        .formatted(key, key.name())));
+        .forEach(key ->
+            warnings.add(
+                "%s is revoked in the backup, but the new founding enrolled it; run: rhizome node revoke %s"
+                    .formatted(key, key.name())));
     if (plan.steps().keySet().stream().anyMatch(RestorePlan::isCredential)) {
       warnings.add(
           "the backup's keys, tokens and enrollments are valid again; delete or revoke those that you removed after the backup");
@@ -133,12 +131,8 @@ final class PolicyRestoreCommand implements Callable<Integer> {
       root.put("commits", commits).put("unchanged", plan.same());
       var resources = root.putArray("resources");
       plan.steps()
-          .forEach(
-              (key, step) ->
-                  resources
-                      .addObject()
-                      .put("resource", key.toString())
-                      .put("effect", step.effect()));
+          .forEach((key, step) ->
+              resources.addObject().put("resource", key.toString()).put("effect", step.effect()));
       warnings(plan).forEach(warning -> root.withArrayProperty("warnings").add(warning));
       out.println(Json.document(root));
       return;

@@ -70,15 +70,13 @@ record PolicyStatuses(
   static PolicyStatusResponse withLeader(
       PolicyStatusResponse here, Collection<PolicyStatusResponse> answers) {
     return answers.stream()
-        .filter(
-            other ->
-                here.getLeader().isEmpty()
-                    && other.getEpoch() == here.getEpoch()
-                    && other.getRole().equals("LEADER"))
+        .filter(other ->
+            here.getLeader().isEmpty()
+                && other.getEpoch() == here.getEpoch()
+                && other.getRole().equals("LEADER"))
         .max(Comparator.comparingLong(PolicyStatusResponse::getTerm))
-        .map(
-            leader ->
-                here.toBuilder().setLeader(leader.getLeader()).setTerm(leader.getTerm()).build())
+        .map(leader ->
+            here.toBuilder().setLeader(leader.getLeader()).setTerm(leader.getTerm()).build())
         .orElse(here);
   }
 
@@ -144,16 +142,13 @@ record PolicyStatuses(
     return votes.entrySet().stream()
         .filter(site -> voters.size() - site.getValue() <= voters.size() / 2)
         .findFirst()
-        .map(
-            site ->
-                "policy cannot change if %s is lost: it holds %d of %d votes; %s"
-                    .formatted(
-                        site.getKey().isEmpty()
-                            ? "the site without a name"
-                            : "site " + site.getKey(),
-                        site.getValue(),
-                        voters.size(),
-                        remedy(votes.size(), voters.size())));
+        .map(site ->
+            "policy cannot change if %s is lost: it holds %d of %d votes; %s"
+                .formatted(
+                    site.getKey().isEmpty() ? "the site without a name" : "site " + site.getKey(),
+                    site.getValue(),
+                    voters.size(),
+                    remedy(votes.size(), voters.size())));
   }
 
   private static boolean isFarFromAllVoters(PolicyStatusResponse status) {
@@ -193,9 +188,8 @@ record PolicyStatuses(
     String from =
         answers.entrySet().stream()
             .max(
-                Comparator.comparingLong(
-                        (Map.Entry<String, PolicyStatusResponse> entry) ->
-                            entry.getValue().getVersion())
+                Comparator.comparingLong((Map.Entry<String, PolicyStatusResponse> entry) ->
+                        entry.getValue().getVersion())
                     .thenComparing(entry -> voters.contains(entry.getKey()))
                     .thenComparing(entry -> mayVote(entry.getKey())))
             .map(entry -> name(entry.getKey()))

@@ -114,11 +114,10 @@ public final class PolicyView implements AutoCloseable {
       var parts = client.policyWithProof(operator).getPolicy(request);
       ByteArrayOutputStream image = new ByteArrayOutputStream();
       GetPolicyResponse.Builder lists = GetPolicyResponse.newBuilder();
-      parts.forEachRemaining(
-          part -> {
-            image.writeBytes(part.getPart().toByteArray());
-            lists.mergeFrom(part).clearPart();
-          });
+      parts.forEachRemaining(part -> {
+        image.writeBytes(part.getPart().toByteArray());
+        lists.mergeFrom(part).clearPart();
+      });
       return new PolicyView(
           client,
           operator,

@@ -104,11 +104,10 @@ record RestorePlan(
     SortedMap<ResourceKey, Cause> left = new TreeMap<>(withheld);
     Stream.concat(steps.keySet().stream(), withheld.keySet().stream())
         .filter(key -> deleted.contains(key.toString()))
-        .forEach(
-            key -> {
-              kept.remove(key);
-              left.put(key, Cause.DELETED);
-            });
+        .forEach(key -> {
+          kept.remove(key);
+          left.put(key, Cause.DELETED);
+        });
     return new RestorePlan(kept, same, left, reenrolled);
   }
 

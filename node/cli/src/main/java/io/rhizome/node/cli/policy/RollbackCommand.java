@@ -45,11 +45,10 @@ public final class RollbackCommand implements Callable<Integer> {
               .flatMap(record -> record.changes().stream())
               .filter(change -> change.key().equals(key))
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new ConfigException(
-                          "%s has no version %d in the retained history; see: `rhizome policy history %s`"
-                              .formatted(key, to, key)));
+              .orElseThrow(() ->
+                  new ConfigException(
+                      "%s has no version %d in the retained history; see: `rhizome policy history %s`"
+                          .formatted(key, to, key)));
       String body = then.body();
       if (body == null) {
         throw new ConfigException(

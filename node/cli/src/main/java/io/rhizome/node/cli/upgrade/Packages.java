@@ -95,39 +95,37 @@ final class Packages implements AutoCloseable {
   /** Returns the release of each platform. */
   List<Release> releases(String downgradeFrom) {
     List<Release> releases = new ArrayList<>();
-    platforms.forEach(
-        (platform, files) -> {
-          Map.Entry<String, Release.Entry> mainJar =
-              files.entrySet().stream()
-                  .filter(file -> versionOf(file.getKey()).isPresent())
-                  .findFirst()
-                  .orElseThrow(
-                      () ->
-                          new ConfigException(
-                              "no package for "
-                                  + platform
-                                  + " has the program; add rhizome-VERSION-"
-                                  + platform
-                                  + ".tar.gz"));
-          String version = versionOf(mainJar.getKey()).orElseThrow();
-          if (!files.containsKey("bin/loader.sh")) {
-            throw new ConfigException(
-                "release "
-                    + version
-                    + " cannot confirm an upgrade, so every node would go back; install it by hand");
-          }
-          try {
-            releases.add(
-                new Release(
-                    version,
-                    platform,
-                    downgradeFrom,
-                    oldestReplaceable(mainJar.getKey(), mainJar.getValue()),
-                    files));
-          } catch (IllegalArgumentException e) {
-            throw new ConfigException(String.valueOf(e.getMessage()), e);
-          }
-        });
+    platforms.forEach((platform, files) -> {
+      Map.Entry<String, Release.Entry> mainJar =
+          files.entrySet().stream()
+              .filter(file -> versionOf(file.getKey()).isPresent())
+              .findFirst()
+              .orElseThrow(() ->
+                  new ConfigException(
+                      "no package for "
+                          + platform
+                          + " has the program; add rhizome-VERSION-"
+                          + platform
+                          + ".tar.gz"));
+      String version = versionOf(mainJar.getKey()).orElseThrow();
+      if (!files.containsKey("bin/loader.sh")) {
+        throw new ConfigException(
+            "release "
+                + version
+                + " cannot confirm an upgrade, so every node would go back; install it by hand");
+      }
+      try {
+        releases.add(
+            new Release(
+                version,
+                platform,
+                downgradeFrom,
+                oldestReplaceable(mainJar.getKey(), mainJar.getValue()),
+                files));
+      } catch (IllegalArgumentException e) {
+        throw new ConfigException(String.valueOf(e.getMessage()), e);
+      }
+    });
     if (releases.stream().map(Release::version).distinct().count() > 1) {
       throw new ConfigException(
           "the packages differ in their versions: " + releases + "; give those of one release");
@@ -166,11 +164,10 @@ final class Packages implements AutoCloseable {
         paths.stream()
             .map(NATIVE_JAR::matcher)
             .filter(Matcher::matches)
-            .map(
-                jar ->
-                    jar.group(1).replace("osx", "macos")
-                        + "-"
-                        + jar.group(2).replace("aarch_64", "aarch64"))
+            .map(jar ->
+                jar.group(1).replace("osx", "macos")
+                    + "-"
+                    + jar.group(2).replace("aarch_64", "aarch64"))
             .distinct()
             .toList();
     if (found.size() != 1) {

@@ -30,10 +30,9 @@ final class ProbeCommand implements Callable<Integer> {
   public Integer call() {
     boolean proxied =
         System.getenv().entrySet().stream()
-            .anyMatch(
-                variable ->
-                    variable.getKey().matches("(?i)(https?|all)_proxy")
-                        && !variable.getValue().isEmpty());
+            .anyMatch(variable ->
+                variable.getKey().matches("(?i)(https?|all)_proxy")
+                    && !variable.getValue().isEmpty());
     if (proxied) {
       return UNKNOWN;
     }

@@ -41,10 +41,9 @@ final class UndoCommand implements Callable<Integer> {
       }
       Resource current =
           view.find(UpgradeStepCommand.UPGRADE)
-              .orElseThrow(
-                  () ->
-                      new ConfigException(
-                          "policy has no Upgrade to undo, as after an upgrade by hand; install the earlier release by hand, one node at a time, or run `rhizome upgrade PACKAGE --downgrade-from VERSION` with the package of the earlier release and the version that the nodes run now, such as 0.7.0"));
+              .orElseThrow(() ->
+                  new ConfigException(
+                      "policy has no Upgrade to undo, as after an upgrade by hand; install the earlier release by hand, one node at a time, or run `rhizome upgrade PACKAGE --downgrade-from VERSION` with the package of the earlier release and the version that the nodes run now, such as 0.7.0"));
       ObjectNode fields = CanonicalJson.read(current.body()).deepCopy();
       version = view.snapshot().version();
       if (!UpgradeStep.isUndo(view.snapshot())) {

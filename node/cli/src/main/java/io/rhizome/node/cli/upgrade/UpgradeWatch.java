@@ -68,11 +68,10 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
     return status.getPhase().equals("RUNNING")
         || (isUndo(status)
             && status.getNodesList().stream()
-                .anyMatch(
-                    each ->
-                        each.getStage().equals("SWITCHING")
-                            || (each.getPresent()
-                                && List.of("UNKNOWN", "READY").contains(each.getStage()))));
+                .anyMatch(each ->
+                    each.getStage().equals("SWITCHING")
+                        || (each.getPresent()
+                            && List.of("UNKNOWN", "READY").contains(each.getStage()))));
   }
 
   private static String headline(UpgradeStatus status) {
@@ -207,14 +206,13 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
             Comparator.comparing((UpgradeNodeInfo each) -> cut && !URGENT.contains(each.getStage()))
                 .thenComparing(each -> cut && each.getStage().equals("DONE")))
         .limit(MAX_ROWS)
-        .forEach(
-            each ->
-                table.row(
-                    each.getName(),
-                    each.getSite(),
-                    String.valueOf(each.getWave()),
-                    each.getStage().toLowerCase(Locale.ROOT) + (each.getPresent() ? "" : " (away)"),
-                    each.getDetail()));
+        .forEach(each ->
+            table.row(
+                each.getName(),
+                each.getSite(),
+                String.valueOf(each.getWave()),
+                each.getStage().toLowerCase(Locale.ROOT) + (each.getPresent() ? "" : " (away)"),
+                each.getDetail()));
     table.printWrapped(out);
     if (cut) {
       out.println("and " + (status.getNodesCount() - MAX_ROWS) + " more nodes; --json lists all");

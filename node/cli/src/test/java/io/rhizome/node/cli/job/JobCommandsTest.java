@@ -383,13 +383,12 @@ class JobCommandsTest {
   void watchWaitsForTheEndAndFailsIfAnItemFailed() throws Exception {
     existing("a", 3);
     AtomicInteger looks = new AtomicInteger();
-    node.jobs.onStatus(
-        () -> {
-          int item = looks.getAndIncrement();
-          if (item < 3) {
-            node.jobs.answer("a", item, answer());
-          }
-        });
+    node.jobs.onStatus(() -> {
+      int item = looks.getAndIncrement();
+      if (item < 3) {
+        node.jobs.answer("a", item, answer());
+      }
+    });
 
     assertThat(job("watch", "a"))
         .isEqualTo(

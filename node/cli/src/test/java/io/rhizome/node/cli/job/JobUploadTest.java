@@ -76,9 +76,8 @@ class JobUploadTest {
 
     try (JobInput input = stdin(ITEM)) {
       assertThatThrownBy(() -> upload.send(SPEC, input, true))
-          .satisfies(
-              e ->
-                  assertThat(Status.fromThrowable(e).getCode()).isEqualTo(Status.Code.UNAVAILABLE));
+          .satisfies(e ->
+              assertThat(Status.fromThrowable(e).getCode()).isEqualTo(Status.Code.UNAVAILABLE));
     }
     assertThat(waits).containsExactly(250L, 500L, 1_000L, 2_000L, 4_000L, 8_000L, 8_000L, 8_000L);
   }

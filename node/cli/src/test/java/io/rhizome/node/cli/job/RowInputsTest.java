@@ -33,13 +33,12 @@ class RowInputsTest {
     Stream.of(inputs.split(" "))
         .filter(input -> !input.isEmpty())
         .map(TensorSpec::parse)
-        .forEach(
-            spec ->
-                model
-                    .addInputsBuilder()
-                    .setName(spec.name())
-                    .setDatatype(spec.datatype().name())
-                    .addAllShape(spec.shape()));
+        .forEach(spec ->
+            model
+                .addInputsBuilder()
+                .setName(spec.name())
+                .setDatatype(spec.datatype().name())
+                .addAllShape(spec.shape()));
     String file = Files.writeString(dir.resolve("in.csv"), table).toString();
     List<ModelInferRequest> all = new ArrayList<>();
     try (JobInput input =
@@ -150,14 +149,9 @@ class RowInputsTest {
     ModelMetadataResponse.Builder model = ModelMetadataResponse.newBuilder();
     model.addInputsBuilder().setName("X").setDatatype("FP64").addShape(-1).addShape(2);
 
-    assertThatThrownBy(
-            () ->
-                JobInputs.open(
-                    file.toString(),
-                    "",
-                    InputStream.nullInputStream(),
-                    model::build,
-                    warnings::add))
+    assertThatThrownBy(() ->
+            JobInputs.open(
+                file.toString(), "", InputStream.nullInputStream(), model::build, warnings::add))
         .hasMessageContaining("in.csv:2: column 'a': '1.234' may have decimals or thousands");
   }
 

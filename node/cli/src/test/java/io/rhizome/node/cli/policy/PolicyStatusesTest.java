@@ -22,13 +22,12 @@ class PolicyStatusesTest {
     return new PolicyStatuses(
             PolicyStatusResponse.newBuilder().addAllVoters(List.of(voters.split(" ", -1))).build(),
             Stream.of(nodes.split(" ", -1))
-                .map(
-                    id ->
-                        NodeInfo.newBuilder()
-                            .setNodeId(id)
-                            .setStatus("ALIVE")
-                            .putLabels("site", id.substring(0, 1))
-                            .build())
+                .map(id ->
+                    NodeInfo.newBuilder()
+                        .setNodeId(id)
+                        .setStatus("ALIVE")
+                        .putLabels("site", id.substring(0, 1))
+                        .build())
                 .toList(),
             answers)
         .siteRisk()

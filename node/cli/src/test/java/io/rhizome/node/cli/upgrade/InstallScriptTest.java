@@ -152,16 +152,12 @@ class InstallScriptTest {
               pack(version, line, "bin/rhizome", "COMPONENTS.tsv"),
               "rhizome-pytorch",
               pack(version, line, "COMPONENTS-pytorch.tsv"))
-          .forEach(
-              (part, archive) -> {
-                String name = "%s-%s-%s.tar.gz".formatted(part, version, platform);
-                published.put("/" + name, archive);
-                sums.append(
-                    HexFormat.of().formatHex(Digest.newSha256().digest(archive))
-                        + "  "
-                        + name
-                        + "\n");
-              });
+          .forEach((part, archive) -> {
+            String name = "%s-%s-%s.tar.gz".formatted(part, version, platform);
+            published.put("/" + name, archive);
+            sums.append(
+                HexFormat.of().formatHex(Digest.newSha256().digest(archive)) + "  " + name + "\n");
+          });
     }
     published.put("/SHA256SUMS", sums.toString().getBytes(StandardCharsets.UTF_8));
   }

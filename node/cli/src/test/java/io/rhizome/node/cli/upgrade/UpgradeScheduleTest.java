@@ -21,9 +21,8 @@ final class UpgradeScheduleTest {
     return UpgradeSchedule.amongPresentSites(
             waves,
             Stream.of("hq", "s1", "s2")
-                .map(
-                    site ->
-                        new FleetNode(site, !away.contains(site), Map.of("site", site), List.of()))
+                .map(site ->
+                    new FleetNode(site, !away.contains(site), Map.of("site", site), List.of()))
                 .toList())
         .toString()
         .replace("\"", "");

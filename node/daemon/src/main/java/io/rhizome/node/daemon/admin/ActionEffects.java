@@ -78,11 +78,10 @@ record ActionEffects(NodeInfo node, List<NodeInfo> all, Function<String, List<St
     List<ModelHeld> only =
         node.getModelsList().stream()
             .filter(goes)
-            .filter(
-                held ->
-                    others()
-                        .flatMap(other -> other.getModelsList().stream())
-                        .noneMatch(copy -> isSame(copy, held)))
+            .filter(held ->
+                others()
+                    .flatMap(other -> other.getModelsList().stream())
+                    .noneMatch(copy -> isSame(copy, held)))
             .toList();
     if (!only.isEmpty()) {
       warnings.add(
@@ -105,9 +104,8 @@ record ActionEffects(NodeInfo node, List<NodeInfo> all, Function<String, List<St
     return served(node)
         .filter(goes)
         .filter(held -> staying.stream().noneMatch(copy -> isSame(copy, held)))
-        .map(
-            held ->
-                "No node will serve %s. %s".formatted(describe(held), consequence(held, staying)))
+        .map(held ->
+            "No node will serve %s. %s".formatted(describe(held), consequence(held, staying)))
         .distinct()
         .toList();
   }

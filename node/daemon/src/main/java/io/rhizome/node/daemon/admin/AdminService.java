@@ -180,11 +180,10 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             .far()
             .findAll()
             .thenRun(answer)
-            .exceptionally(
-                defect -> {
-                  observer.onError(defect);
-                  return null;
-                });
+            .exceptionally(defect -> {
+              observer.onError(defect);
+              return null;
+            });
   }
 
   private void listKnownNodes(
@@ -195,27 +194,23 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             ? List.of()
             : selectNodes(request, Map.of()).nodes().stream()
                 .map(info -> NodeId.parse(info.getNodeId()))
-                .filter(
-                    id ->
-                        !id.equals(view.self())
-                            && view.member(id)
-                                .filter(member -> member.status().usable())
-                                .isPresent())
+                .filter(id ->
+                    !id.equals(view.self())
+                        && view.member(id).filter(member -> member.status().usable()).isPresent())
                 .toList();
     var unused =
         loads
             .ask(peers)
-            .thenAccept(
-                known -> {
-                  Map<NodeId, NodeLoad> all = new HashMap<>(known);
-                  all.put(view.self(), ownLoad.get());
-                  NodePage page = selectNodes(request, all);
-                  ListNodesResponse.Builder response =
-                      ListNodesResponse.newBuilder().addAllNodes(ownNames.addTo(page.nodes()));
-                  observer.onNext(
-                      (request.hasPage() ? response.setTotal(page.total()) : response).build());
-                  observer.onCompleted();
-                });
+            .thenAccept(known -> {
+              Map<NodeId, NodeLoad> all = new HashMap<>(known);
+              all.put(view.self(), ownLoad.get());
+              NodePage page = selectNodes(request, all);
+              ListNodesResponse.Builder response =
+                  ListNodesResponse.newBuilder().addAllNodes(ownNames.addTo(page.nodes()));
+              observer.onNext(
+                  (request.hasPage() ? response.setTotal(page.total()) : response).build());
+              observer.onCompleted();
+            });
   }
 
   private NodePage selectNodes(ListNodesRequest request, Map<NodeId, NodeLoad> known) {
@@ -286,15 +281,14 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       return;
     }
     var unused =
-        response.whenComplete(
-            (explained, defect) -> {
-              if (defect == null) {
-                observer.onNext(explained);
-                observer.onCompleted();
-              } else {
-                observer.onError(defect);
-              }
-            });
+        response.whenComplete((explained, defect) -> {
+          if (defect == null) {
+            observer.onNext(explained);
+            observer.onCompleted();
+          } else {
+            observer.onError(defect);
+          }
+        });
   }
 
   @Override

@@ -126,18 +126,17 @@ final class MeshListings {
       }
     }
     ListModelsResponse.Builder response = ListModelsResponse.newBuilder();
-    found.forEach(
-        (held, row) -> {
-          if (!EngineResidency.isEngineModel(held)) {
-            String model = held.model();
-            ModelNames.Target current = names.current(model, 0);
-            row.setCurrent(current.model().equals(model) && current.version() == held.version());
-            if (names.versions().waiting(model) == held.version() && !names.isSetByPolicy(model)) {
-              row.setNeededCopies(ModelStates.neededCopies(model, names));
-            }
-          }
-          response.addModels(row);
-        });
+    found.forEach((held, row) -> {
+      if (!EngineResidency.isEngineModel(held)) {
+        String model = held.model();
+        ModelNames.Target current = names.current(model, 0);
+        row.setCurrent(current.model().equals(model) && current.version() == held.version());
+        if (names.versions().waiting(model) == held.version() && !names.isSetByPolicy(model)) {
+          row.setNeededCopies(ModelStates.neededCopies(model, names));
+        }
+      }
+      response.addModels(row);
+    });
     return response.build();
   }
 

@@ -145,10 +145,9 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
     return pushed == null
         ? List.of()
         : models.room().takeDeletedFor(pushed.id()).stream()
-            .map(
-                old ->
-                    "the old version %d of %s was deleted from this node to make room"
-                        .formatted(old.version(), old.name()))
+            .map(old ->
+                "the old version %d of %s was deleted from this node to make room"
+                    .formatted(old.version(), old.name()))
             .toList();
   }
 

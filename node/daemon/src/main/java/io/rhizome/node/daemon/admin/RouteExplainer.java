@@ -153,13 +153,12 @@ public final class RouteExplainer {
     }
     explanation
         .changes()
-        .forEach(
-            change ->
-                response.addChanges(
-                    ExplainedChange.newBuilder()
-                        .setNodeId(change.node().toString())
-                        .setName(serving.view().nameOf(change.node()))
-                        .setCondition(change.condition())));
+        .forEach(change ->
+            response.addChanges(
+                ExplainedChange.newBuilder()
+                    .setNodeId(change.node().toString())
+                    .setName(serving.view().nameOf(change.node()))
+                    .setCondition(change.condition())));
     if (!isVersioned) {
       addFallbacks(request, explanation, response);
     }
@@ -174,16 +173,15 @@ public final class RouteExplainer {
             .filter(held -> held.model().equals(request.model()))
             .filter(held -> request.version() == 0 || held.version() == request.version())
             .findFirst()
-            .ifPresent(
-                held ->
-                    response
-                        .addHoldersBuilder()
-                        .setNodeId(member.id().toString())
-                        .setName(serving.view().nameOf(member.id()))
-                        .setVersion(held.version())
-                        .setVerdict(PAUSED)
-                        .setExcluded(true)
-                        .setLoadAgeMicros(-1));
+            .ifPresent(held ->
+                response
+                    .addHoldersBuilder()
+                    .setNodeId(member.id().toString())
+                    .setName(serving.view().nameOf(member.id()))
+                    .setVersion(held.version())
+                    .setVerdict(PAUSED)
+                    .setExcluded(true)
+                    .setLoadAgeMicros(-1));
       }
     }
   }

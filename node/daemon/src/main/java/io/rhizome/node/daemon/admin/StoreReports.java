@@ -43,12 +43,11 @@ final class StoreReports {
     models.device(manifest).ifPresent(device -> shown.setDevice(device.toString()));
     models
         .runtime(manifest)
-        .ifPresent(
-            runtime ->
-                shown
-                    .setRuntime(runtime.name())
-                    .setPrecision(runtime.precision())
-                    .setRuntimeReason(runtime.reason()));
+        .ifPresent(runtime ->
+            shown
+                .setRuntime(runtime.name())
+                .setPrecision(runtime.precision())
+                .setRuntimeReason(runtime.reason()));
     if (TaskType.mayCutTexts(manifest.manifest())) {
       try {
         shown.setTokenLimit(

@@ -69,13 +69,12 @@ public record ConsoleEndpoints(
     ByteString sealed =
         signIns
             .take(ByteString.copyFrom(new RequestFields(body, "id").hex("id", ID_BYTES)))
-            .orElseThrow(
-                () ->
-                    Status.NOT_FOUND
-                        .withDescription(
-                            "this link was used before, is older than %d minutes or than this node's start, or is for another node; run `rhizome console` for a new one"
-                                .formatted(WaitingSignIns.KEPT.toMinutes()))
-                        .asRuntimeException());
+            .orElseThrow(() ->
+                Status.NOT_FOUND
+                    .withDescription(
+                        "this link was used before, is older than %d minutes or than this node's start, or is for another node; run `rhizome console` for a new one"
+                            .formatted(WaitingSignIns.KEPT.toMinutes()))
+                    .asRuntimeException());
     return JsonNodeFactory.instance
         .objectNode()
         .put("sealed", HexFormat.of().formatHex(sealed.toByteArray()));
@@ -85,14 +84,13 @@ public record ConsoleEndpoints(
     return policy
         .snapshotWith(NodeCertificate.key(node))
         .thenCompose(known -> withEnrollment(known, EnrollmentKind.NODE.key(node)))
-        .<JsonNode>handle(
-            (known, failure) -> {
-              if (failure != null) {
-                throw PolicyErrors.toStatus(failure);
-              }
-              return new NodeRemoval(mesh.get(), known, policy.status().voters(), members.get())
-                  .plan(node);
-            })
+        .<JsonNode>handle((known, failure) -> {
+          if (failure != null) {
+            throw PolicyErrors.toStatus(failure);
+          }
+          return new NodeRemoval(mesh.get(), known, policy.status().voters(), members.get())
+              .plan(node);
+        })
         .toCompletableFuture();
   }
 

@@ -35,13 +35,12 @@ final class FirstPolicyFiles {
    */
   static void addFormatToVote(StateDirectory state) throws IOException {
     Path file = state.path().resolve("policy/raft/votes");
-    Housekeeping.attempt(
-        () -> {
-          String vote = Files.exists(file) ? Files.readString(file, ISO_8859_1) : "";
-          if (TERM_AND_CANDIDATE.matcher(vote).matches()) {
-            DurableFiles.replace(file, ("vote-1 " + vote).getBytes(ISO_8859_1));
-          }
-        });
+    Housekeeping.attempt(() -> {
+      String vote = Files.exists(file) ? Files.readString(file, ISO_8859_1) : "";
+      if (TERM_AND_CANDIDATE.matcher(vote).matches()) {
+        DurableFiles.replace(file, ("vote-1 " + vote).getBytes(ISO_8859_1));
+      }
+    });
   }
 
   /** Puts the number of its format before the statement of the newest recovery. */

@@ -62,11 +62,10 @@ final class LogStream {
     call.setOnReadyHandler(this::send);
     NodeLog.Subscription subscription = log.subscribe(threads, this::send);
     var unused =
-        end.thenAccept(
-            status -> {
-              subscription.cancel();
-              close(status);
-            });
+        end.thenAccept(status -> {
+          subscription.cancel();
+          close(status);
+        });
     send();
   }
 

@@ -82,11 +82,10 @@ final class SupportService extends SupportServiceGrpc.SupportServiceImplBase {
     streams.add(stream);
     CompletableFuture<Status> end = runtime.completeOnTimeout(stream.end(), atLimit, CALL_LIMIT);
     var unused =
-        end.thenRun(
-            () -> {
-              streams.remove(stream);
-              reading.release();
-            });
+        end.thenRun(() -> {
+          streams.remove(stream);
+          reading.release();
+        });
     stream.start(blocking);
     if (draining) {
       drain();
@@ -96,9 +95,8 @@ final class SupportService extends SupportServiceGrpc.SupportServiceImplBase {
   /** Ends the streams, for which a stopping node would otherwise wait. */
   void drain() {
     draining = true;
-    streams.forEach(
-        stream ->
-            stream.end().complete(Status.UNAVAILABLE.withDescription("the node is stopping")));
+    streams.forEach(stream ->
+        stream.end().complete(Status.UNAVAILABLE.withDescription("the node is stopping")));
   }
 
   @Override

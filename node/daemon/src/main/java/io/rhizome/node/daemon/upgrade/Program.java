@@ -26,10 +26,8 @@ public record Program(Path installation, Path running) {
     try (Stream<Path> jars = Files.list(home.resolve("lib"))) {
       return jars.flatMap(jar -> Release.versionOfJar(String.valueOf(jar.getFileName())).stream())
           .max(Release::compareVersions)
-          .orElseThrow(
-              () ->
-                  new IOException(
-                      home + " has no rhizome-node-cli jar; install the package again"));
+          .orElseThrow(() ->
+              new IOException(home + " has no rhizome-node-cli jar; install the package again"));
     }
   }
 

@@ -121,11 +121,10 @@ public final class ReleaseDirectory {
       String build = Program.buildIn(installation);
       Optional<SwitchRecord> replaced =
           read(file)
-              .filter(
-                  record ->
-                      (!record.installed().equals(installed)
-                              || !(record.build().isEmpty() || record.build().equals(build)))
-                          && Release.compareVersions(installed, record.version()) >= 0);
+              .filter(record ->
+                  (!record.installed().equals(installed)
+                          || !(record.build().isEmpty() || record.build().equals(build)))
+                      && Release.compareVersions(installed, record.version()) >= 0);
       if (replaced.isPresent()) {
         log.info(
             "the installed release {} takes the place of release {}",
@@ -253,9 +252,8 @@ public final class ReleaseDirectory {
   boolean canGoBack(Path installation) throws IOException {
     Optional<Path> home =
         current()
-            .map(
-                record ->
-                    record.previous().isEmpty() ? installation : path.resolve(record.previous()));
+            .map(record ->
+                record.previous().isEmpty() ? installation : path.resolve(record.previous()));
     return home.isPresent()
         && Files.isDirectory(home.get().resolve("lib"))
         && isReadableBy(Program.versionIn(home.get()));

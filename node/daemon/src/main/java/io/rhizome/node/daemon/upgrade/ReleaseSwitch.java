@@ -416,16 +416,15 @@ public final class ReleaseSwitch {
     return parts
         .mesh()
         .anyVoter()
-        .map(
-            voter ->
-                parts
-                    .peers()
-                    .call(
-                        voter,
-                        UpgradePeerServiceGrpc.getCheckContactMethod(),
-                        request,
-                        PeerCalls.within(TIMEOUT))
-                    .handle((answer, error) -> allowsSwitch(answer)))
+        .map(voter ->
+            parts
+                .peers()
+                .call(
+                    voter,
+                    UpgradePeerServiceGrpc.getCheckContactMethod(),
+                    request,
+                    PeerCalls.within(TIMEOUT))
+                .handle((answer, error) -> allowsSwitch(answer)))
         .orElseGet(() -> CompletableFuture.completedFuture(false));
   }
 
@@ -488,9 +487,8 @@ public final class ReleaseSwitch {
         parts
             .directory()
             .failure()
-            .filter(
-                failed ->
-                    failed.isDoubtful() && failed.record().attempt().equals(document.attempt()))
+            .filter(failed ->
+                failed.isDoubtful() && failed.record().attempt().equals(document.attempt()))
             .isPresent();
     parts
         .directory()

@@ -62,18 +62,17 @@ final class RequestFailures {
 
   /** Takes the samples that are full. Returns true if most requests failed in three in a row. */
   boolean check(SortedMap<String, Count> counts, SwitchRecord before) {
-    counts.forEach(
-        (id, now) -> {
-          Count last = sampled.getOrDefault(id, new Count(0, 0));
-          long failed = now.failed() - last.failed();
-          long succeeded = now.succeeded() - last.succeeded();
-          boolean judged =
-              (id.equals(NODE) || before.models().contains(id)) && !before.failing().contains(id);
-          if (judged && failed + succeeded >= SAMPLE_REQUESTS) {
-            sampled.put(id, now);
-            badInARow.put(id, failed > succeeded ? badInARow.getOrDefault(id, 0) + 1 : 0);
-          }
-        });
+    counts.forEach((id, now) -> {
+      Count last = sampled.getOrDefault(id, new Count(0, 0));
+      long failed = now.failed() - last.failed();
+      long succeeded = now.succeeded() - last.succeeded();
+      boolean judged =
+          (id.equals(NODE) || before.models().contains(id)) && !before.failing().contains(id);
+      if (judged && failed + succeeded >= SAMPLE_REQUESTS) {
+        sampled.put(id, now);
+        badInARow.put(id, failed > succeeded ? badInARow.getOrDefault(id, 0) + 1 : 0);
+      }
+    });
     return badInARow.values().stream().anyMatch(bad -> bad >= BAD_SAMPLES);
   }
 }

@@ -138,11 +138,10 @@ final class Trial {
                       .filter(peer -> !peer.equals(self))
                       .map(peer -> call(peer, answers))
                       .toArray(CompletableFuture<?>[]::new))
-              .thenRun(
-                  () ->
-                      inContact =
-                          (record.witnesses().isEmpty() || !answers.isEmpty())
-                              && (mesh.hasCurrentPolicy() || mayLackPolicy(self, voters, answers)));
+              .thenRun(() ->
+                  inContact =
+                      (record.witnesses().isEmpty() || !answers.isEmpty())
+                          && (mesh.hasCurrentPolicy() || mayLackPolicy(self, voters, answers)));
     }
     return inContact;
   }
@@ -166,14 +165,13 @@ final class Trial {
             UpgradePeerServiceGrpc.getCheckContactMethod(),
             CheckContactRequest.getDefaultInstance(),
             PeerCalls.within(TIMEOUT))
-        .handle(
-            (answer, error) -> {
-              if (error == null) {
-                answers.put(peer, answer.getHasCurrentPolicy());
-              } else {
-                log.debug("no contact with {} yet", peer.shortName(), error);
-              }
-              return peer;
-            });
+        .handle((answer, error) -> {
+          if (error == null) {
+            answers.put(peer, answer.getHasCurrentPolicy());
+          } else {
+            log.debug("no contact with {} yet", peer.shortName(), error);
+          }
+          return peer;
+        });
   }
 }

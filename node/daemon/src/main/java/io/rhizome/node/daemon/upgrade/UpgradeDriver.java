@@ -176,9 +176,8 @@ public final class UpgradeDriver implements AutoCloseable {
     // The verdict on a release without peers is open until the label has it.
     return directory
         .failure()
-        .filter(
-            failure ->
-                failure.cause() == StageReason.NO_PEERS || failure.cause() == StageReason.ISOLATED)
+        .filter(failure ->
+            failure.cause() == StageReason.NO_PEERS || failure.cause() == StageReason.ISOLATED)
         .map(ReleaseDirectory.Failure::record)
         .filter(
             record -> UpgradeLabel.read(file.label(), record.attempt()).stage() == Stage.SWITCHING)
@@ -223,13 +222,12 @@ public final class UpgradeDriver implements AutoCloseable {
               wake();
             });
     enrolled.onUpgradeFinished(this::wake);
-    membership.onChange(
-        view -> {
-          String running = runningAttempt;
-          if (watchesMembers || (!running.isEmpty() && mesh.heardProgress(running).halted())) {
-            wake();
-          }
-        });
+    membership.onChange(view -> {
+      String running = runningAttempt;
+      if (watchesMembers || (!running.isEmpty() && mesh.heardProgress(running).halted())) {
+        wake();
+      }
+    });
     wake();
   }
 
@@ -241,12 +239,11 @@ public final class UpgradeDriver implements AutoCloseable {
   }
 
   private void runBetweenRounds(Runnable step) {
-    rounds.execute(
-        () -> {
-          step.run();
-          publish();
-          wake();
-        });
+    rounds.execute(() -> {
+      step.run();
+      publish();
+      wake();
+    });
   }
 
   /** Only the leader says that the upgrade can be finished, so that the mesh hears it once. */
@@ -299,43 +296,40 @@ public final class UpgradeDriver implements AutoCloseable {
 
   /** At a leaf, this leaves out the other leaves, because a console asks every few seconds. */
   CompletableFuture<UpgradeStatus> status() {
-    return rounds.submit(
-        () -> {
-          long version = store.snapshot().version();
-          readPolicy();
-          boolean atLeaf = members.far().mayExist();
-          boolean finished = enrolled.isUpgradeFinished();
-          Optional<String> obstacle = finished ? Optional.empty() : findObstacleToFinish();
-          return UpgradeReports.status(attempt, mesh, atLeaf)
-              .setFinish(finished ? "FINISHED" : obstacle.isPresent() ? "BLOCKED" : "DUE")
-              .setFinishObstacle(obstacle.orElse(""))
-              .setPolicyVersion(version)
-              .setAtLeaf(atLeaf)
-              .build();
-        });
+    return rounds.submit(() -> {
+      long version = store.snapshot().version();
+      readPolicy();
+      boolean atLeaf = members.far().mayExist();
+      boolean finished = enrolled.isUpgradeFinished();
+      Optional<String> obstacle = finished ? Optional.empty() : findObstacleToFinish();
+      return UpgradeReports.status(attempt, mesh, atLeaf)
+          .setFinish(finished ? "FINISHED" : obstacle.isPresent() ? "BLOCKED" : "DUE")
+          .setFinishObstacle(obstacle.orElse(""))
+          .setPolicyVersion(version)
+          .setAtLeaf(atLeaf)
+          .build();
+    });
   }
 
   /** Answers a peer that wants to switch. The promise is on disk before the answer leaves. */
   CompletableFuture<Boolean> onAsked(NodeId asker, AskToStayRequest request) {
-    return rounds.submit(
-        () -> {
-          Attempt current = attempt;
-          long now = runtime.nanos();
-          long lease = Math.max(0, Math.min(MAX_LEASE_SECONDS, request.getLeaseSeconds()));
-          boolean promised =
-              serves.getAsBoolean()
-                  && (mesh.hasCurrentPolicy() || !mesh.isVoter())
-                  && (current == null
-                      || current.isRunning()
-                      || !current.document().attempt().equals(request.getAttempt()))
-                  && request.getFirstTrial().length() <= MAX_TRIAL_NAME
-                  && turns.onAsked(
-                      asker,
-                      new Turns.Promise(
-                          request.getFirstTrial(), TimeUnit.SECONDS.toNanos(lease), now));
-          file.save(file.label(), turns.promises(now));
-          return promised;
-        });
+    return rounds.submit(() -> {
+      Attempt current = attempt;
+      long now = runtime.nanos();
+      long lease = Math.max(0, Math.min(MAX_LEASE_SECONDS, request.getLeaseSeconds()));
+      boolean promised =
+          serves.getAsBoolean()
+              && (mesh.hasCurrentPolicy() || !mesh.isVoter())
+              && (current == null
+                  || current.isRunning()
+                  || !current.document().attempt().equals(request.getAttempt()))
+              && request.getFirstTrial().length() <= MAX_TRIAL_NAME
+              && turns.onAsked(
+                  asker,
+                  new Turns.Promise(request.getFirstTrial(), TimeUnit.SECONDS.toNanos(lease), now));
+      file.save(file.label(), turns.promises(now));
+      return promised;
+    });
   }
 
   private void runRound() {
@@ -542,9 +536,8 @@ public final class UpgradeDriver implements AutoCloseable {
     Optional<ReleaseDirectory.Failure> failure =
         directory
             .failure()
-            .filter(
-                failed ->
-                    failed.record().attempt().equals(document.attempt()) && !failed.isDoubtful());
+            .filter(failed ->
+                failed.record().attempt().equals(document.attempt()) && !failed.isDoubtful());
     if (document.isUndo() && program != null && release != null) {
       assessUndo(current, program, release, stored.stage());
     } else if (release != null && runs(ReleaseDirectory.nameOf(release))) {
@@ -616,11 +609,10 @@ public final class UpgradeDriver implements AutoCloseable {
           .filter(
               release -> models.releases().get(release).isEmpty() && mesh.isOnlyAtLeaves(release))
           .findFirst()
-          .ifPresent(
-              release -> {
-                farFetchDueNanos = nowNanos + FAR_FETCH_PAUSE_NANOS;
-                farFetch = models.releases().fetch(release);
-              });
+          .ifPresent(release -> {
+            farFetchDueNanos = nowNanos + FAR_FETCH_PAUSE_NANOS;
+            farFetch = models.releases().fetch(release);
+          });
     }
   }
 

@@ -48,13 +48,12 @@ final class UpgradeFile {
   /** Writes any change. On a full disk it waits in memory, and the peers' labels stand in. */
   void save(String label, SortedMap<NodeId, Turns.Promise> promises) {
     UpgradeState.Builder state = UpgradeState.newBuilder().setLabel(label);
-    promises.forEach(
-        (node, promise) ->
-            state.addPromises(
-                StayPromise.newBuilder()
-                    .setNodeId(ByteString.copyFrom(node.bytes()))
-                    .setFirstTrial(promise.firstTrial())
-                    .setLeaseSeconds((int) TimeUnit.NANOSECONDS.toSeconds(promise.leaseNanos()))));
+    promises.forEach((node, promise) ->
+        state.addPromises(
+            StayPromise.newBuilder()
+                .setNodeId(ByteString.copyFrom(node.bytes()))
+                .setFirstTrial(promise.firstTrial())
+                .setLeaseSeconds((int) TimeUnit.NANOSECONDS.toSeconds(promise.leaseNanos()))));
     if (!state.build().equals(written)) {
       written = state.build();
       file.writeEventually(written);

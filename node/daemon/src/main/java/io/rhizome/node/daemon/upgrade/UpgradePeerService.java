@@ -22,14 +22,11 @@ final class UpgradePeerService extends UpgradePeerServiceGrpc.UpgradePeerService
     var unused =
         driver
             .onAsked(CallingPeer.KEY.get(), request)
-            .whenComplete(
-                (promised, error) -> {
-                  observer.onNext(
-                      AskToStayResponse.newBuilder()
-                          .setPromised(error == null && promised)
-                          .build());
-                  observer.onCompleted();
-                });
+            .whenComplete((promised, error) -> {
+              observer.onNext(
+                  AskToStayResponse.newBuilder().setPromised(error == null && promised).build());
+              observer.onCompleted();
+            });
   }
 
   @Override

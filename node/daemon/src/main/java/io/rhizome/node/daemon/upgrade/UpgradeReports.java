@@ -95,12 +95,11 @@ final class UpgradeReports {
     }
     boolean open =
         hosts.stream()
-            .anyMatch(
-                host ->
-                    host.stage() == Stage.SWITCHING
-                        || (host.present()
-                            && host.stage() != Stage.DONE
-                            && host.stage() != Stage.EXCLUDED));
+            .anyMatch(host ->
+                host.stage() == Stage.SWITCHING
+                    || (host.present()
+                        && host.stage() != Stage.DONE
+                        && host.stage() != Stage.EXCLUDED));
     return open || attempt.wave() < attempt.waves().last() ? "RUNNING" : "COMPLETED";
   }
 
@@ -132,13 +131,12 @@ final class UpgradeReports {
     }
     attempt
         .lastingObstacle(nowNanos)
-        .map(
-            obstacle ->
-                ProblemKind.UPGRADE_BLOCKED.ofThisNode(
-                    "the node cannot follow %s: %s".formatted(title, obstacle),
-                    own.stage() == Stage.BLOCKED
-                        ? "if no node has the release, or its signer was revoked, run `rhizome upgrade PACKAGE` again; otherwise free its disk or raise its link's cap"
-                        : "bring back or retire the node that it waits for, or run `rhizome upgrade resume`"))
+        .map(obstacle ->
+            ProblemKind.UPGRADE_BLOCKED.ofThisNode(
+                "the node cannot follow %s: %s".formatted(title, obstacle),
+                own.stage() == Stage.BLOCKED
+                    ? "if no node has the release, or its signer was revoked, run `rhizome upgrade PACKAGE` again; otherwise free its disk or raise its link's cap"
+                    : "bring back or retire the node that it waits for, or run `rhizome upgrade resume`"))
         .ifPresent(problems::add);
     if (leads && attempt.isRunning()) {
       overdueWave(attempt, mesh, title, attempt.openNanos()).ifPresent(problems::add);
@@ -183,13 +181,12 @@ final class UpgradeReports {
                 .noneMatch(host -> host.present() && host.stage() == Stage.PROVING)
         ? waves
             .obstacle(attempt.wave(), mesh.hosts(attempt.document().attempt()), nowNanos)
-            .map(
-                obstacle ->
-                    ProblemKind.UPGRADE_BLOCKED.of(
-                        Problem.MESH,
-                        "",
-                        title + " waits: " + obstacle,
-                        "wait for that node's link, or run `rhizome upgrade resume` to go on without it"))
+            .map(obstacle ->
+                ProblemKind.UPGRADE_BLOCKED.of(
+                    Problem.MESH,
+                    "",
+                    title + " waits: " + obstacle,
+                    "wait for that node's link, or run `rhizome upgrade resume` to go on without it"))
         : Optional.empty();
   }
 }

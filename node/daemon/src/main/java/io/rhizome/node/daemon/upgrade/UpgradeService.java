@@ -69,27 +69,24 @@ final class UpgradeService extends UpgradeServiceGrpc.UpgradeServiceImplBase {
 
     @Override
     public void onNext(PushReleaseRequest message) {
-      run(
-          () -> {
-            if (message.hasManifest() && intake == null) {
-              intake = releases.begin(ManifestMessages.fromMessage(message.getManifest()));
-              observer.onNext(
-                  PushReleaseResponse.newBuilder()
-                      .addAllMissingFiles(
-                          intake.missing().stream().map(Manifest.File::name).toList())
-                      .build());
-            } else {
-              begun(!message.hasManifest()).write(message.getChunk().asReadOnlyByteBuffer());
-            }
-          });
+      run(() -> {
+        if (message.hasManifest() && intake == null) {
+          intake = releases.begin(ManifestMessages.fromMessage(message.getManifest()));
+          observer.onNext(
+              PushReleaseResponse.newBuilder()
+                  .addAllMissingFiles(intake.missing().stream().map(Manifest.File::name).toList())
+                  .build());
+        } else {
+          begun(!message.hasManifest()).write(message.getChunk().asReadOnlyByteBuffer());
+        }
+      });
     }
 
     @Override
     public void onCompleted() {
-      run(
-          () ->
-              ModelResponses.onCompletion(
-                  begun(true).finish(), done -> observer.onCompleted(), observer::onError));
+      run(() ->
+          ModelResponses.onCompletion(
+              begun(true).finish(), done -> observer.onCompleted(), observer::onError));
       ended = true;
     }
 

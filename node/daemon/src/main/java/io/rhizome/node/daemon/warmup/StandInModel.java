@@ -59,10 +59,9 @@ public final class StandInModel implements ReadyModels, Executor {
     }
     resident =
         Stream.of(echo, Objects.requireNonNull(embedders.get(embedderOf(node))))
-            .map(
-                held ->
-                    new Residency(
-                        held.manifest().name(), 1, held.id().toString(), Residency.State.READY))
+            .map(held ->
+                new Residency(
+                    held.manifest().name(), 1, held.id().toString(), Residency.State.READY))
             .toList();
     // Numbers of all magnitudes take all ways through the code that prints them.
     for (int i = 0; i < DIMENSIONS; i++) {
@@ -140,13 +139,12 @@ public final class StandInModel implements ReadyModels, Executor {
                     Datatype.FP32,
                     List.of(1L, (long) DIMENSIONS),
                     vector.duplicate()));
-    worker.accept(
-        () -> {
-          responses.onStarted();
-          responses.onTimed(new Times(0, 1_000, 1_000, 2_000));
-          responses.onResponse(outputs);
-          responses.onCompleted();
-        });
+    worker.accept(() -> {
+      responses.onStarted();
+      responses.onTimed(new Times(0, 1_000, 1_000, 2_000));
+      responses.onResponse(outputs);
+      responses.onCompleted();
+    });
     return () -> {};
   }
 

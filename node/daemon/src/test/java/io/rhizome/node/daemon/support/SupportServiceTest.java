@@ -147,10 +147,9 @@ class SupportServiceTest {
   void namesTheRemedyForWhatItCannotDo() {
     assertThat(new Reader(FOLLOW.toBuilder().setPrevious(true).build(), 9).status.getDescription())
         .contains("leave out 'follow'");
-    assertThatThrownBy(
-            () ->
-                SupportServiceGrpc.newBlockingStub(channel)
-                    .runChecks(RunChecksRequest.getDefaultInstance()))
+    assertThatThrownBy(() ->
+            SupportServiceGrpc.newBlockingStub(channel)
+                .runChecks(RunChecksRequest.getDefaultInstance()))
         .hasMessageContaining("run `rhizome doctor` on its machine");
   }
 

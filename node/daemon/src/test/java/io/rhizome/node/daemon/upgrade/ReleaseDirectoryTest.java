@@ -197,11 +197,10 @@ final class ReleaseDirectoryTest {
 
     assertThat(directory.outputs())
         .hasSize(3)
-        .allSatisfy(
-            output -> {
-              assertThat(output.status()).isEqualTo("3");
-              assertThat(output.lines()).endsWith("5000", "cannot start");
-            });
+        .allSatisfy(output -> {
+          assertThat(output.status()).isEqualTo("3");
+          assertThat(output.lines()).endsWith("5000", "cannot start");
+        });
     assertThat(directory.path().resolve("output.1.3")).hasSize(4096);
     assertThat(lines("output"))
         .hasSize(3 * 5001 + 1)

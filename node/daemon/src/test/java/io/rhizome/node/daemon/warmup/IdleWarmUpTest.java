@@ -45,13 +45,12 @@ class IdleWarmUpTest {
             switch (method.getName()) {
               case "resident" ->
                   loaded.stream()
-                      .map(
-                          model ->
-                              new Residency(
-                                  model.manifest().name(),
-                                  1,
-                                  model.id().toString(),
-                                  Residency.State.READY))
+                      .map(model ->
+                          new Residency(
+                              model.manifest().name(),
+                              1,
+                              model.id().toString(),
+                              Residency.State.READY))
                       .toList();
               case "ready" ->
                   loaded.stream()

@@ -103,15 +103,9 @@ class ScrapeTest {
             () -> List.of(new Gpu("GPU-1", "NVIDIA L4", 8L << 30, 1 << 30, 37)),
             registry -> {
               new ModelMetrics(mesh.models, transfers).bindTo(registry);
-              new PolicyMetrics(
-                      () ->
-                          new PolicyStatus(
-                              PolicyStatus.Role.VOTER,
-                              List.of(),
-                              Optional.empty(),
-                              3,
-                              7,
-                              2_500_000_000L))
+              new PolicyMetrics(() ->
+                  new PolicyStatus(
+                      PolicyStatus.Role.VOTER, List.of(), Optional.empty(), 3, 7, 2_500_000_000L))
                   .bindTo(registry);
               new EngineMetrics(List::of).bindTo(registry);
               registry

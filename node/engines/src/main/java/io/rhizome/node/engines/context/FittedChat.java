@@ -234,22 +234,20 @@ public final class FittedChat implements StreamHandle {
 
   @Override
   public void request(int chunks) {
-    context.execute(
-        () -> {
-          allowed = (int) Math.min(Integer.MAX_VALUE, (long) allowed + chunks);
-          if (passing) {
-            current.request(chunks);
-          }
-        });
+    context.execute(() -> {
+      allowed = (int) Math.min(Integer.MAX_VALUE, (long) allowed + chunks);
+      if (passing) {
+        current.request(chunks);
+      }
+    });
   }
 
   @Override
   public void cancel() {
-    context.execute(
-        () -> {
-          cancelled = true;
-          current.cancel();
-        });
+    context.execute(() -> {
+      cancelled = true;
+      current.cancel();
+    });
   }
 
   /** Reads the answer to a check. */

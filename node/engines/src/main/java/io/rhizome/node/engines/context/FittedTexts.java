@@ -144,21 +144,20 @@ public final class FittedTexts implements StreamHandle, ResponseListener {
       listener.onFailed(failure);
       return;
     }
-    context.execute(
-        () -> {
-          current = StreamHandle.NONE;
-          cancelPart = () -> fail(ServingError.cancelled());
-          if (mayCut
-              && (isOllama()
-                  || engine.kind() == EngineKind.VLLM
-                  || engine.kind() == EngineKind.LLAMA_CPP)) {
-            split(failure);
-          } else if (isOllama() && asked.path().startsWith("/v1/")) {
-            var unused = engine.askContextTokens().get().thenAcceptAsync(this::refuse, context);
-          } else {
-            fail(failure);
-          }
-        });
+    context.execute(() -> {
+      current = StreamHandle.NONE;
+      cancelPart = () -> fail(ServingError.cancelled());
+      if (mayCut
+          && (isOllama()
+              || engine.kind() == EngineKind.VLLM
+              || engine.kind() == EngineKind.LLAMA_CPP)) {
+        split(failure);
+      } else if (isOllama() && asked.path().startsWith("/v1/")) {
+        var unused = engine.askContextTokens().get().thenAcceptAsync(this::refuse, context);
+      } else {
+        fail(failure);
+      }
+    });
   }
 
   /** Ollama's own error names neither the limit nor a remedy. */
@@ -179,19 +178,18 @@ public final class FittedTexts implements StreamHandle, ResponseListener {
   private void readTexts(ServingError refusal) {
     try {
       JsonNode body = Fields.readTree(request.body(), requester).orElse(null);
-      context.execute(
-          () -> {
-            if (body instanceof ObjectNode object) {
-              fields = object;
-              JsonNode input = object.path("input");
-              texts = input.isArray() ? input : object.arrayNode().add(input);
-            }
-            if (texts.path(0).isTextual()) {
-              embed(0);
-            } else {
-              fail(body == null ? ServingError.noMemory() : refusal);
-            }
-          });
+      context.execute(() -> {
+        if (body instanceof ObjectNode object) {
+          fields = object;
+          JsonNode input = object.path("input");
+          texts = input.isArray() ? input : object.arrayNode().add(input);
+        }
+        if (texts.path(0).isTextual()) {
+          embed(0);
+        } else {
+          fail(body == null ? ServingError.noMemory() : refusal);
+        }
+      });
     } catch (IOException | MalformedException e) {
       context.execute(() -> fail(refusal));
     }
@@ -273,19 +271,17 @@ public final class FittedTexts implements StreamHandle, ResponseListener {
           fail(ServingError.cancelled());
         };
     var unused =
-        answer.body.whenComplete(
-            (bytes, thrown) ->
-                context.execute(
-                    () -> {
-                      ServingError failure = answer.failure();
-                      if (failure == null) {
-                        onAnswer.accept(Fields.parse(new String(bytes, StandardCharsets.UTF_8)));
-                      } else if (failure.reasons().contains(Reason.CONTEXT_EXCEEDED)) {
-                        onTooLong.accept(failure);
-                      } else {
-                        fail(failure);
-                      }
-                    }));
+        answer.body.whenComplete((bytes, thrown) ->
+            context.execute(() -> {
+              ServingError failure = answer.failure();
+              if (failure == null) {
+                onAnswer.accept(Fields.parse(new String(bytes, StandardCharsets.UTF_8)));
+              } else if (failure.reasons().contains(Reason.CONTEXT_EXCEEDED)) {
+                onTooLong.accept(failure);
+              } else {
+                fail(failure);
+              }
+            }));
   }
 
   private void add(int index, JsonNode answer) {
@@ -343,19 +339,17 @@ public final class FittedTexts implements StreamHandle, ResponseListener {
 
   @Override
   public void request(int chunks) {
-    context.execute(
-        () -> {
-          allowed = (int) Math.min(Integer.MAX_VALUE, (long) allowed + chunks);
-          current.request(chunks);
-        });
+    context.execute(() -> {
+      allowed = (int) Math.min(Integer.MAX_VALUE, (long) allowed + chunks);
+      current.request(chunks);
+    });
   }
 
   @Override
   public void cancel() {
-    context.execute(
-        () -> {
-          current.cancel();
-          cancelPart.run();
-        });
+    context.execute(() -> {
+      current.cancel();
+      cancelPart.run();
+    });
   }
 }

@@ -150,11 +150,10 @@ public final class ContinuedCall implements StreamHandle {
 
   @Override
   public void request(int count) {
-    context.execute(
-        () -> {
-          allowed += count;
-          forward();
-        });
+    context.execute(() -> {
+      allowed += count;
+      forward();
+    });
   }
 
   @Override
@@ -218,24 +217,22 @@ public final class ContinuedCall implements StreamHandle {
     }
 
     private void ifCurrent(Runnable task) {
-      context.execute(
-          () -> {
-            if (!ended && this.equals(attempt)) {
-              task.run();
-              forward();
-            }
-          });
+      context.execute(() -> {
+        if (!ended && this.equals(attempt)) {
+          task.run();
+          forward();
+        }
+      });
     }
 
     @Override
     public void onHead(int status, Map<String, String> engineHeaders) {
-      ifCurrent(
-          () -> {
-            headers = engineHeaders;
-            if (status != 200) {
-              fail(unsuitable("the engine refused to continue, with status " + status));
-            }
-          });
+      ifCurrent(() -> {
+        headers = engineHeaders;
+        if (status != 200) {
+          fail(unsuitable("the engine refused to continue, with status " + status));
+        }
+      });
     }
 
     @Override
@@ -261,11 +258,10 @@ public final class ContinuedCall implements StreamHandle {
         start(true);
       }
       seam.crossedStop()
-          .ifPresent(
-              stop -> {
-                call.cancel();
-                send(given, oldTokens, new Seam.Ending(stop));
-              });
+          .ifPresent(stop -> {
+            call.cancel();
+            send(given, oldTokens, new Seam.Ending(stop));
+          });
     }
 
     @Override

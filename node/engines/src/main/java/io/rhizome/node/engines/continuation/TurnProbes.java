@@ -76,10 +76,9 @@ public final class TurnProbes {
     synchronized (this) {
       probes
           .values()
-          .removeIf(
-              old ->
-                  old.continues().isCompletedExceptionally()
-                      || probe.startNanos() - old.startNanos() > LIFETIME_NANOS);
+          .removeIf(old ->
+              old.continues().isCompletedExceptionally()
+                  || probe.startNanos() - old.startNanos() > LIFETIME_NANOS);
       Probe known = probes.putIfAbsent(key, probe);
       if (known != null) {
         return known.continues();
@@ -94,22 +93,20 @@ public final class TurnProbes {
             .thenCombine(
                 ask(engine, prefill, given),
                 (bare, begun) -> isOpen(prefill.sent, bare, begun, given))
-            .whenComplete(
-                (open, failure) -> {
-                  if (failure == null) {
-                    probe.continues().complete(open);
-                  } else {
-                    probe.continues().completeExceptionally(failure);
-                  }
-                });
+            .whenComplete((open, failure) -> {
+              if (failure == null) {
+                probe.continues().complete(open);
+              } else {
+                probe.continues().completeExceptionally(failure);
+              }
+            });
     return probe.continues();
   }
 
   private static CompletableFuture<byte[]> ask(
       ContinuingEngine engine, Prefill prefill, String answerStart) {
-    return new SmallResponse(
-            reply ->
-                engine.port().send(false, () -> prefill.probe(answerStart), new Prober(), reply))
+    return new SmallResponse(reply ->
+        engine.port().send(false, () -> prefill.probe(answerStart), new Prober(), reply))
         .body;
   }
 

@@ -127,14 +127,13 @@ final class EngineConnections implements AutoCloseable {
             .handler(new HttpRequestEncoder())
             .connect(socketAddress(engine));
     var unused =
-        connecting.addListener(
-            done -> {
-              if (done.isSuccess()) {
-                setUp(connecting.channel(), engine, ofLoop).send(request, receiver);
-              } else {
-                receiver.onUnsent(done.cause());
-              }
-            });
+        connecting.addListener(done -> {
+          if (done.isSuccess()) {
+            setUp(connecting.channel(), engine, ofLoop).send(request, receiver);
+          } else {
+            receiver.onUnsent(done.cause());
+          }
+        });
   }
 
   private static InetSocketAddress socketAddress(EngineAddress engine) {

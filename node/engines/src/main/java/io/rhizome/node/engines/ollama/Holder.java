@@ -21,11 +21,10 @@ record Holder(Member member, String model, ModelOrigin origin) {
   static Stream<Holder> all(MembershipView view) {
     return view.members().values().stream()
         .filter(member -> member.status() != Member.Status.LEFT)
-        .flatMap(
-            member ->
-                member.state().models().stream()
-                    .filter(Holder::isOfOllama)
-                    .map(held -> new Holder(member, held.model(), EngineResidency.origin(held))));
+        .flatMap(member ->
+            member.state().models().stream()
+                .filter(Holder::isOfOllama)
+                .map(held -> new Holder(member, held.model(), EngineResidency.origin(held))));
   }
 
   /** Lists the holders of a model. Like Ollama, it ignores the case of the name. */

@@ -16,12 +16,8 @@ record LocalOllamas(Supplier<List<AttachedOllama>> attached, NodeRuntime runtime
   /** Returns the copies of a model, by its name in the mesh. */
   List<Held> holding(String model) {
     return attached.get().stream()
-        .flatMap(
-            ollama ->
-                ollama
-                    .model(model)
-                    .map(own -> new Held(new OllamaApi(ollama, runtime), own))
-                    .stream())
+        .flatMap(ollama ->
+            ollama.model(model).map(own -> new Held(new OllamaApi(ollama, runtime), own)).stream())
         .toList();
   }
 

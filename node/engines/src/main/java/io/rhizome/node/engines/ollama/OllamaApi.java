@@ -138,15 +138,14 @@ record OllamaApi(AttachedOllama ollama, NodeRuntime runtime) {
       String method, String path, byte[] body, Duration limit) {
     return runtime
         .orTimeout(ollama.send(method, path, body, line -> {}), limit)
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    failure instanceof TimeoutException
-                        ? new ModelException(
-                            ModelException.Code.UNAVAILABLE,
-                            "Ollama did not answer %s within %d s; see its log"
-                                .formatted(path, limit.toSeconds()))
-                        : failure));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(
+                failure instanceof TimeoutException
+                    ? new ModelException(
+                        ModelException.Code.UNAVAILABLE,
+                        "Ollama did not answer %s within %d s; see its log"
+                            .formatted(path, limit.toSeconds()))
+                    : failure));
   }
 
   static CompletableFuture<JsonNode> requireOk(AttachedOllama.Answer answer) {

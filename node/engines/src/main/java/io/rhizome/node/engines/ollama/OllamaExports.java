@@ -108,11 +108,9 @@ final class OllamaExports {
         .flatMap(tag -> OllamaApi.idOf(tag).stream())
         .filter(id -> weights != null && id.toString().startsWith(weights.digest()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new ModelException(
-                    ModelException.Code.UNAVAILABLE,
-                    name + " has just changed in Ollama; try again"));
+        .orElseThrow(() ->
+            new ModelException(
+                ModelException.Code.UNAVAILABLE, name + " has just changed in Ollama; try again"));
   }
 
   /** Reads a range of one of a model's layers. Policy is checked again for each range. */
@@ -125,11 +123,10 @@ final class OllamaExports {
         export
             .manifest()
             .layer(digest)
-            .orElseThrow(
-                () ->
-                    new ModelException(
-                        ModelException.Code.NOT_FOUND,
-                        "%s has no layer %s".formatted(export.name(), Excerpt.of(digest))));
+            .orElseThrow(() ->
+                new ModelException(
+                    ModelException.Code.NOT_FOUND,
+                    "%s has no layer %s".formatted(export.name(), Excerpt.of(digest))));
     if (length <= 0 || length > MAX_RANGE_BYTES || offset < 0 || offset > layer.bytes() - length) {
       throw new ModelException(
           ModelException.Code.INVALID,
@@ -149,11 +146,10 @@ final class OllamaExports {
     LocalOllamas.Held held =
         ollamas
             .onThisMachine(model)
-            .orElseThrow(
-                () ->
-                    new ModelException(
-                        ModelException.Code.NOT_FOUND,
-                        "no Ollama on the node's own machine has " + Excerpt.of(model)));
+            .orElseThrow(() ->
+                new ModelException(
+                    ModelException.Code.NOT_FOUND,
+                    "no Ollama on the node's own machine has " + Excerpt.of(model)));
     Optional<String> denialReason = transfers.peers().denialReason(asker, model);
     if (denialReason.isPresent()) {
       throw new ModelException(

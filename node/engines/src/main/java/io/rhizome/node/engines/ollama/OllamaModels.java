@@ -67,20 +67,17 @@ public final class OllamaModels {
   public CompletableFuture<Void> load(String name, Consumer<LoadProgress> progress) {
     String model = meshName(name);
     return copy(model, progress)
-        .thenCompose(
-            copied -> {
-              Held held = ollamas.holding(model).stream().findFirst().orElse(null);
-              if (held == null) {
-                return CompletableFuture.failedFuture(notHere(name));
-              }
-              progress.accept(stage(LoadProgress.Stage.LOADING));
-              AttachedOllama ollama = held.api().ollama();
-              BooleanSupplier loaded =
-                  () -> ollama.model(model).filter(EngineModel::loaded).isPresent();
-              return held.api()
-                  .load(held.model())
-                  .thenCompose(done -> held.api().awaitProbe(loaded));
-            })
+        .thenCompose(copied -> {
+          Held held = ollamas.holding(model).stream().findFirst().orElse(null);
+          if (held == null) {
+            return CompletableFuture.failedFuture(notHere(name));
+          }
+          progress.accept(stage(LoadProgress.Stage.LOADING));
+          AttachedOllama ollama = held.api().ollama();
+          BooleanSupplier loaded =
+              () -> ollama.model(model).filter(EngineModel::loaded).isPresent();
+          return held.api().load(held.model()).thenCompose(done -> held.api().awaitProbe(loaded));
+        })
         .thenRun(() -> progress.accept(stage(LoadProgress.Stage.READY)));
   }
 
@@ -153,11 +150,10 @@ public final class OllamaModels {
     boolean prefersMlx = PeerCopies.prefersMlx(target);
     List<Holder> newer =
         copies.holders(model).stream()
-            .filter(
-                holder ->
-                    own == null
-                        ? prefersMlx || !holder.origin().isMlx()
-                        : isNewer(holder.origin(), own.model().origin()))
+            .filter(holder ->
+                own == null
+                    ? prefersMlx || !holder.origin().isMlx()
+                    : isNewer(holder.origin(), own.model().origin()))
             .toList();
     PeerCopies.Source source = null;
     String ofPeers =
@@ -267,13 +263,12 @@ public final class OllamaModels {
           });
     }
     OllamaApi.await(
-        target.awaitProbe(
-            () ->
-                target
-                    .ollama()
-                    .model(source.model())
-                    .filter(model -> source.manifest().is(model.origin().weights()))
-                    .isPresent()));
+        target.awaitProbe(() ->
+            target
+                .ollama()
+                .model(source.model())
+                .filter(model -> source.manifest().is(model.origin().weights()))
+                .isPresent()));
   }
 
   /** Returns the Ollama that gets a model, if policy lets the model be here. */
@@ -281,12 +276,11 @@ public final class OllamaModels {
     OllamaApi target =
         ollamas
             .receiver()
-            .orElseThrow(
-                () ->
-                    new ModelException(
-                        ModelException.Code.LOCAL_FAULT,
-                        "no Ollama runs on this node's machine, so '%s' has nowhere to go; start one, and see `rhizome engine ls`"
-                            .formatted(model)));
+            .orElseThrow(() ->
+                new ModelException(
+                    ModelException.Code.LOCAL_FAULT,
+                    "no Ollama runs on this node's machine, so '%s' has nowhere to go; start one, and see `rhizome engine ls`"
+                        .formatted(model)));
     Optional<String> denialReason = rules.denialReason(rules.self(), model);
     if (denialReason.isPresent()) {
       throw new ModelException(
@@ -372,9 +366,8 @@ public final class OllamaModels {
         held ->
             held.api()
                 .copy(held.model().ownName(), second)
-                .thenCompose(
-                    done ->
-                        held.api().awaitProbe(() -> !ollamas.holding(meshName(second)).isEmpty())));
+                .thenCompose(done ->
+                    held.api().awaitProbe(() -> !ollamas.holding(meshName(second)).isEmpty())));
   }
 
   private CompletableFuture<Void> onThisMachine(
@@ -413,9 +406,8 @@ public final class OllamaModels {
     String shortest = OllamaName.shorten(name);
     String model =
         ollamas.attached().get().stream()
-            .flatMap(
-                ollama ->
-                    ollama.meshName(shortest).filter(own -> ollama.model(own).isPresent()).stream())
+            .flatMap(ollama ->
+                ollama.meshName(shortest).filter(own -> ollama.model(own).isPresent()).stream())
             .findFirst()
             .orElseGet(() -> ModelNaming.meshName(shortest));
     return holders(model).stream().map(Holder::model).findFirst().orElse(model);

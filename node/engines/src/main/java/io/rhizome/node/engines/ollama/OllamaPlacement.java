@@ -98,13 +98,12 @@ final class OllamaPlacement {
         .map(Holder::model)
         .distinct()
         .filter(model -> ollamas.holding(model).isEmpty())
-        .forEach(
-            model ->
-                rules
-                    .apply(model)
-                    .map(rule -> CopyShortage.find(model, rule, machines(model, view), view.self()))
-                    .filter(found -> !found.isEmpty())
-                    .ifPresent(found -> all.put(model, found)));
+        .forEach(model ->
+            rules
+                .apply(model)
+                .map(rule -> CopyShortage.find(model, rule, machines(model, view), view.self()))
+                .filter(found -> !found.isEmpty())
+                .ifPresent(found -> all.put(model, found)));
     return all;
   }
 
@@ -113,16 +112,15 @@ final class OllamaPlacement {
     Set<NodeId> holders =
         Holder.of(model, view).stream().map(Holder::id).collect(Collectors.toSet());
     return view.members().values().stream()
-        .map(
-            member -> {
-              Place place = places.apply(member);
-              return new CopyShortage.Machine(
-                  member.id(),
-                  PlacementNode.labels(member.state().labels(), place),
-                  place,
-                  member.status().usable(),
-                  holders.contains(member.id()));
-            })
+        .map(member -> {
+          Place place = places.apply(member);
+          return new CopyShortage.Machine(
+              member.id(),
+              PlacementNode.labels(member.state().labels(), place),
+              place,
+              member.status().usable(),
+              holders.contains(member.id()));
+        })
         .toList();
   }
 
@@ -136,11 +134,10 @@ final class OllamaPlacement {
     return chosen
         .thenCompose(
             yes -> yes ? models.copy(model, step -> {}) : CompletableFuture.completedFuture(null))
-        .exceptionally(
-            error -> {
-              onFailure(model, ApiErrors.of(error).message());
-              return null;
-            });
+        .exceptionally(error -> {
+          onFailure(model, ApiErrors.of(error).message());
+          return null;
+        });
   }
 
   /** Asks the earlier candidates in turn, because gossip does not tell who has an Ollama. */
@@ -150,9 +147,8 @@ final class OllamaPlacement {
     }
     return peers
         .accepts(before.get(0), model)
-        .thenCompose(
-            accepts ->
-                isChosen(model, accepts ? missing - 1 : missing, before.subList(1, before.size())));
+        .thenCompose(accepts ->
+            isChosen(model, accepts ? missing - 1 : missing, before.subList(1, before.size())));
   }
 
   private void onFailure(String model, String why) {
@@ -167,12 +163,11 @@ final class OllamaPlacement {
   Optional<Problem> problem() {
     return failures.entrySet().stream()
         .min(Map.Entry.comparingByKey())
-        .map(
-            failed ->
-                ProblemKind.OLLAMA_COPY.ofThisNode(
-                    "cannot copy %s into its Ollama, as a Placement asks: %s"
-                        .formatted(failed.getKey(), failed.getValue().why()),
-                    "remove that cause; the node tries again, and `rhizome model load %s --on %s` does so at once"
-                        .formatted(failed.getKey(), Problem.THIS_NODE)));
+        .map(failed ->
+            ProblemKind.OLLAMA_COPY.ofThisNode(
+                "cannot copy %s into its Ollama, as a Placement asks: %s"
+                    .formatted(failed.getKey(), failed.getValue().why()),
+                "remove that cause; the node tries again, and `rhizome model load %s --on %s` does so at once"
+                    .formatted(failed.getKey(), Problem.THIS_NODE)));
   }
 }

@@ -100,11 +100,8 @@ public final class EngineInspector {
       case 429, 503 -> done(LOADING);
       case 404, 405 ->
           inspectOpenInference()
-              .thenCompose(
-                  report ->
-                      report.equals(UNKNOWN) && !given.isEmpty()
-                          ? inspectUnlisted()
-                          : done(report));
+              .thenCompose(report ->
+                  report.equals(UNKNOWN) && !given.isEmpty() ? inspectUnlisted() : done(report));
       default -> inspectOpenInference();
     };
   }
@@ -116,23 +113,19 @@ public final class EngineInspector {
     }
     return pages
         .get("/health_generate")
-        .thenCompose(
-            health -> {
-              if (health.state() != EngineState.READY) {
-                return done(EngineReport.notReady(health.state(), health.body()));
-              }
-              if (health.status() != 404) {
-                return done(health.status() == 503 ? EngineReport.ASLEEP : listed);
-              }
-              // Older versions of vLLM have only this.
-              return pages
-                  .get("/is_sleeping")
-                  .thenApply(
-                      page ->
-                          page.json().path("is_sleeping").asBoolean()
-                              ? EngineReport.ASLEEP
-                              : listed);
-            });
+        .thenCompose(health -> {
+          if (health.state() != EngineState.READY) {
+            return done(EngineReport.notReady(health.state(), health.body()));
+          }
+          if (health.status() != 404) {
+            return done(health.status() == 503 ? EngineReport.ASLEEP : listed);
+          }
+          // Older versions of vLLM have only this.
+          return pages
+              .get("/is_sleeping")
+              .thenApply(page ->
+                  page.json().path("is_sleeping").asBoolean() ? EngineReport.ASLEEP : listed);
+        });
   }
 
   private CompletableFuture<EngineReport> describe(JsonNode data) {
@@ -175,11 +168,10 @@ public final class EngineInspector {
   private CompletableFuture<String> sglangPath() {
     return pages
         .get("/model_info")
-        .thenCompose(
-            page ->
-                page.status() == 404
-                    ? pages.get("/get_model_info")
-                    : CompletableFuture.completedFuture(page))
+        .thenCompose(page ->
+            page.status() == 404
+                ? pages.get("/get_model_info")
+                : CompletableFuture.completedFuture(page))
         .thenApply(page -> page.json().path("model_path").asText(""));
   }
 
@@ -280,28 +272,25 @@ public final class EngineInspector {
   private CompletableFuture<EngineReport> inspectOpenInference() {
     return openInference
         .models()
-        .thenApply(
-            found ->
-                found
-                    .map(models -> EngineReport.ready(EngineKind.OPEN_INFERENCE, models))
-                    .orElse(UNKNOWN));
+        .thenApply(found ->
+            found
+                .map(models -> EngineReport.ready(EngineKind.OPEN_INFERENCE, models))
+                .orElse(UNKNOWN));
   }
 
   /** A server that has /v2 is one of the Open Inference Protocol whose list has failed. */
   private CompletableFuture<EngineReport> inspectUnlisted() {
     return pages
         .get("/v2")
-        .thenCompose(
-            tensors ->
-                tensors.status() != 404 && tensors.status() != 405
-                    ? done(UNKNOWN)
-                    : pages
-                        .get("/health")
-                        .thenApply(
-                            health ->
-                                health.status() == 503
-                                    ? LOADING
-                                    : EngineReport.ready(EngineKind.OPENAI, given)));
+        .thenCompose(tensors ->
+            tensors.status() != 404 && tensors.status() != 405
+                ? done(UNKNOWN)
+                : pages
+                    .get("/health")
+                    .thenApply(health ->
+                        health.status() == 503
+                            ? LOADING
+                            : EngineReport.ready(EngineKind.OPENAI, given)));
   }
 
   private static CompletableFuture<EngineReport> done(EngineReport report) {

@@ -63,11 +63,10 @@ final class OllamaInspector {
    */
   CompletableFuture<EngineReport> describe(List<JsonNode> list, JsonNode loaded) {
     return CompletableFuture.allOf(askCapabilities(list), askTags(list))
-        .thenApply(
-            done ->
-                list.equals(tags.list())
-                    ? report(list, ListedModels.byName(loaded, "model"))
-                    : WITHOUT_TAGS);
+        .thenApply(done ->
+            list.equals(tags.list())
+                ? report(list, ListedModels.byName(loaded, "model"))
+                : WITHOUT_TAGS);
   }
 
   /** Queries the capabilities of a few new models. Later probes query the rest. */
@@ -86,12 +85,11 @@ final class OllamaInspector {
         JsonNodeFactory.instance.objectNode().put("model", entry.path("id").asText()).toString();
     return pages
         .post("/api/show", body)
-        .thenAccept(
-            page -> {
-              if (page.state() == EngineState.READY) {
-                capabilities.put(entry, ShownModel.of(page.json()));
-              }
-            });
+        .thenAccept(page -> {
+          if (page.state() == EngineState.READY) {
+            capabilities.put(entry, ShownModel.of(page.json()));
+          }
+        });
   }
 
   /** Returns what Ollama has said of a model. */

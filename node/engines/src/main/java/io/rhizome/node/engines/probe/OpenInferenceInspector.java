@@ -41,11 +41,10 @@ final class OpenInferenceInspector {
   private CompletableFuture<Optional<List<EngineModel>>> listed() {
     return pages
         .get("/v2/models")
-        .thenApply(
-            page ->
-                Optional.of(page.json().path("models"))
-                    .filter(JsonNode::isArray)
-                    .map(list -> names(stream(list)).stream().map(EngineModel::named).toList()));
+        .thenApply(page ->
+            Optional.of(page.json().path("models"))
+                .filter(JsonNode::isArray)
+                .map(list -> names(stream(list)).stream().map(EngineModel::named).toList()));
   }
 
   private CompletableFuture<Optional<List<EngineModel>>> indexed(JsonNode index) {
@@ -61,26 +60,23 @@ final class OpenInferenceInspector {
                 .limit(MAX_ASKED)
                 .map(this::askConfiguration)
                 .toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            asked ->
-                Optional.of(
-                    names.stream()
-                        .filter(name -> !decoupled.getOrDefault(name, false))
-                        .map(EngineModel::named)
-                        .toList()));
+        .thenApply(asked ->
+            Optional.of(
+                names.stream()
+                    .filter(name -> !decoupled.getOrDefault(name, false))
+                    .map(EngineModel::named)
+                    .toList()));
   }
 
   private CompletableFuture<Void> askConfiguration(String name) {
     String encoded = URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
     return pages
         .get("/v2/models/" + encoded + "/config")
-        .thenAccept(
-            page -> {
-              if (page.state() == EngineState.READY) {
-                decoupled.put(
-                    name, page.json().at("/model_transaction_policy/decoupled").asBoolean());
-              }
-            });
+        .thenAccept(page -> {
+          if (page.state() == EngineState.READY) {
+            decoupled.put(name, page.json().at("/model_transaction_policy/decoupled").asBoolean());
+          }
+        });
   }
 
   private static Stream<JsonNode> stream(JsonNode array) {

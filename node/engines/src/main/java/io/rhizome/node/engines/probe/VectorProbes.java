@@ -178,11 +178,10 @@ public final class VectorProbes {
   /** Forgets all but these models, and ends the waits for the probes of the others. */
   public void retain(Collection<EngineModel> served) {
     List<Key> kept = served.stream().map(Key::of).toList();
-    probes.forEach(
-        (key, probe) -> {
-          if (!kept.contains(key) && probes.remove(key, probe)) {
-            end(probe, new Result(null, "it has stopped answering", false), List.of());
-          }
-        });
+    probes.forEach((key, probe) -> {
+      if (!kept.contains(key) && probes.remove(key, probe)) {
+        end(probe, new Result(null, "it has stopped answering", false), List.of());
+      }
+    });
   }
 }

@@ -100,16 +100,12 @@ public final class PromptCaches {
     var unused =
         CompletableFuture.allOf(
                 use.foreign.stream()
-                    .map(
-                        slot ->
-                            new SmallResponse(
-                                    answer -> engine.apply(overwrite(model, slot), answer))
-                                .body)
+                    .map(slot ->
+                        new SmallResponse(answer -> engine.apply(overwrite(model, slot), answer))
+                            .body)
                     .toArray(CompletableFuture[]::new))
-            .whenComplete(
-                (done, failure) ->
-                    call.set(
-                        failure == null ? engine.apply(request, watched) : watched.refuse(kept)));
+            .whenComplete((done, failure) ->
+                call.set(failure == null ? engine.apply(request, watched) : watched.refuse(kept)));
     return call;
   }
 

@@ -53,17 +53,16 @@ public final class StoredResponses {
       return request.body();
     }
     try (JsonEditor json = new JsonEditor(request.body(), request.body().length)) {
-      json.forEachMember(
-          name -> {
-            // The size limit ignores a field that is given over and over.
-            if (name.equals("previous_response_id")
-                && json.token() == JsonToken.VALUE_STRING
-                && sent.size() < 2
-                && json.text().matches("[\\w.:-]+")
-                && ResponseOrigin.inId(json.text()).isPresent()) {
-              json.replace('"' + engineId(json.text()) + '"');
-            }
-          });
+      json.forEachMember(name -> {
+        // The size limit ignores a field that is given over and over.
+        if (name.equals("previous_response_id")
+            && json.token() == JsonToken.VALUE_STRING
+            && sent.size() < 2
+            && json.text().matches("[\\w.:-]+")
+            && ResponseOrigin.inId(json.text()).isPresent()) {
+          json.replace('"' + engineId(json.text()) + '"');
+        }
+      });
       return json.result();
     } catch (IOException e) {
       throw JsonRequestBody.malformed(e);

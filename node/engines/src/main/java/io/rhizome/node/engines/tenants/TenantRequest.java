@@ -139,14 +139,13 @@ final class TenantRequest {
   /** SGLang joins the two fields to one salt, and also takes a list of them for a batch. */
   private void editSalt(JsonEditor json, String name) throws IOException, MalformedException {
     if (name.equals("cache_salt") || name.equals("extra_key")) {
-      json.forEachElement(
-          () -> {
-            countId();
-            if (json.token() == JsonToken.VALUE_STRING) {
-              salt = name.equals("cache_salt") ? json.text() : salt;
-              json.replace('"' + ids.salt(json.text()) + '"');
-            }
-          });
+      json.forEachElement(() -> {
+        countId();
+        if (json.token() == JsonToken.VALUE_STRING) {
+          salt = name.equals("cache_salt") ? json.text() : salt;
+          json.replace('"' + ids.salt(json.text()) + '"');
+        }
+      });
     }
   }
 
@@ -206,12 +205,11 @@ final class TenantRequest {
   private void editTensorField(JsonEditor json, String name)
       throws IOException, MalformedException {
     if (name.equals("parameters")) {
-      json.forEachMember(
-          parameter -> {
-            if (parameter.equals("sequence_id")) {
-              translateId(json);
-            }
-          });
+      json.forEachMember(parameter -> {
+        if (parameter.equals("sequence_id")) {
+          translateId(json);
+        }
+      });
     }
   }
 
@@ -262,21 +260,19 @@ final class TenantRequest {
 
   private String ownResponse(String field, String id) throws MalformedException {
     return ids.open(id)
-        .orElseThrow(
-            () ->
-                new MalformedException(
-                    "%s %s is not a response of tenant '%s'; name one of its own, or send the whole conversation as input"
-                        .formatted(field, Excerpt.of(id), requester.tenant())));
+        .orElseThrow(() ->
+            new MalformedException(
+                "%s %s is not a response of tenant '%s'; name one of its own, or send the whole conversation as input"
+                    .formatted(field, Excerpt.of(id), requester.tenant())));
   }
 
   /** Engines also look up complete items by their id, not only those of type item_reference. */
   private void translateIdsOfItem(JsonEditor json) throws IOException, MalformedException {
-    json.forEachMember(
-        name -> {
-          if (name.equals("id") || name.equals("approval_request_id")) {
-            translateId(json);
-          }
-        });
+    json.forEachMember(name -> {
+      if (name.equals("id") || name.equals("approval_request_id")) {
+        translateId(json);
+      }
+    });
   }
 
   /** Translates the current string or number. An empty string, 0 and -1 mean no id, and stay. */

@@ -18,7 +18,8 @@ final class ResponsesApiResponse extends OwnResponse {
           {"model":"","instructions":null,"tools":[],"tool_choice":"auto","truncation":"disabled",
            "parallel_tool_calls":true,"text":{"format":{"type":"text"}},"top_p":1,"temperature":1,
            "reasoning":null,"max_output_tokens":null,"metadata":{},"presence_penalty":0,
-           "frequency_penalty":0,"top_logprobs":0,"background":false,"service_tier":"default"}""");
+           "frequency_penalty":0,"top_logprobs":0,"background":false,"service_tier":"default"}\
+          """);
 
   private static final String REASONING = "reasoning";
   private static final String MESSAGE = "message";

@@ -81,12 +81,11 @@ public final class TranslatedResponse implements ResponseListener, StreamHandle 
       ParserThreads threads,
       ResponseListener listener) {
     return new TranslatedResponse(nothing -> body, requester, threads, listener)
-        .start(
-            empty -> {
-              empty.onHead(200, headers);
-              empty.onCompleted();
-              return StreamHandle.NONE;
-            });
+        .start(empty -> {
+          empty.onHead(200, headers);
+          empty.onCompleted();
+          return StreamHandle.NONE;
+        });
   }
 
   /** Sends the request. */
@@ -98,11 +97,10 @@ public final class TranslatedResponse implements ResponseListener, StreamHandle 
 
   @Override
   public void request(int count) {
-    context.execute(
-        () -> {
-          allowed += count;
-          forward();
-        });
+    context.execute(() -> {
+      allowed += count;
+      forward();
+    });
   }
 
   @Override
@@ -112,53 +110,49 @@ public final class TranslatedResponse implements ResponseListener, StreamHandle 
 
   @Override
   public void onHead(int engineStatus, Map<String, String> engineHeaders) {
-    context.execute(
-        () -> {
-          status = engineStatus;
-          String type = engineHeaders.getOrDefault("content-type", "").toLowerCase(Locale.ROOT);
-          headers.putAll(engineHeaders);
-          headers.remove("content-length");
-          headers.put(
-              "content-type",
-              status < FIRST_ERROR_STATUS ? format.mediaType() : "application/json");
-          boolean lines = type.startsWith("application/x-ndjson");
-          if (state == State.COLLECTING
-              && status < FIRST_ERROR_STATUS
-              && (lines || type.startsWith("text/event-stream"))) {
-            events = new EventReader(lines);
-            state = State.STREAMING;
-            listener.onHead(status, headers);
-          }
-        });
+    context.execute(() -> {
+      status = engineStatus;
+      String type = engineHeaders.getOrDefault("content-type", "").toLowerCase(Locale.ROOT);
+      headers.putAll(engineHeaders);
+      headers.remove("content-length");
+      headers.put(
+          "content-type", status < FIRST_ERROR_STATUS ? format.mediaType() : "application/json");
+      boolean lines = type.startsWith("application/x-ndjson");
+      if (state == State.COLLECTING
+          && status < FIRST_ERROR_STATUS
+          && (lines || type.startsWith("text/event-stream"))) {
+        events = new EventReader(lines);
+        state = State.STREAMING;
+        listener.onHead(status, headers);
+      }
+    });
   }
 
   @Override
   public void onChunk(byte[] bytes) {
-    step(
-        () -> {
-          chunkAsked = false;
-          if (state == State.STREAMING) {
-            convertEvents(events.read(bytes));
-          } else if (state == State.COLLECTING && requester.reserve(COPIES * bytes.length)) {
-            collected.writeBytes(bytes);
-          } else {
-            fail(ServingError.noMemory());
-          }
-        });
+    step(() -> {
+      chunkAsked = false;
+      if (state == State.STREAMING) {
+        convertEvents(events.read(bytes));
+      } else if (state == State.COLLECTING && requester.reserve(COPIES * bytes.length)) {
+        collected.writeBytes(bytes);
+      } else {
+        fail(ServingError.noMemory());
+      }
+    });
   }
 
   @Override
   public void onCompleted() {
-    step(
-        () -> {
-          if (state == State.STREAMING) {
-            convertEvents(events.end());
-            enqueue(format.endStream());
-            state = State.DRAINING;
-          } else {
-            convertCollected();
-          }
-        });
+    step(() -> {
+      if (state == State.STREAMING) {
+        convertEvents(events.end());
+        enqueue(format.endStream());
+        state = State.DRAINING;
+      } else {
+        convertCollected();
+      }
+    });
   }
 
   private void convertEvents(List<String> all) throws IOException {
@@ -182,12 +176,11 @@ public final class TranslatedResponse implements ResponseListener, StreamHandle 
   private void convert(byte[] body, boolean error) {
     try {
       byte[] converted = error ? format.convertError(body) : format.convert(body);
-      step(
-          () -> {
-            state = State.DRAINING;
-            enqueue(converted);
-            listener.onHead(status, headers);
-          });
+      step(() -> {
+        state = State.DRAINING;
+        enqueue(converted);
+        listener.onHead(status, headers);
+      });
     } catch (IOException e) {
       context.execute(() -> fail(e));
     } catch (RuntimeException e) {
@@ -226,18 +219,17 @@ public final class TranslatedResponse implements ResponseListener, StreamHandle 
 
   /** Runs a step unless the answer has ended, then passes on what it produced. */
   private void step(Step step) {
-    context.execute(
-        () -> {
-          try {
-            if (state != State.ENDED) {
-              step.run();
-              forward();
-            }
-          } catch (IOException e) {
-            forwardChunks();
-            fail(e);
-          }
-        });
+    context.execute(() -> {
+      try {
+        if (state != State.ENDED) {
+          step.run();
+          forward();
+        }
+      } catch (IOException e) {
+        forwardChunks();
+        fail(e);
+      }
+    });
   }
 
   private void enqueue(byte[] bytes) {

@@ -66,12 +66,11 @@ class EngineHttpTest {
   @Test
   void deliversChunksOnlyOnDemand() throws Exception {
     try (ScriptedServer server =
-        new ScriptedServer(
-            (out, self) -> {
-              write(out, STREAM_HEAD);
-              write(out, chunk("one"));
-              self.clientLeft.get();
-            })) {
+        new ScriptedServer((out, self) -> {
+          write(out, STREAM_HEAD);
+          write(out, chunk("one"));
+          self.clientLeft.get();
+        })) {
       StreamHandle call = send(server);
 
       assertThat(reply.next()).isEqualTo("head 200 text/event-stream");
@@ -145,11 +144,10 @@ class EngineHttpTest {
   @Test
   void closesTheConnectionOfACancelledStream() throws Exception {
     try (ScriptedServer server =
-        new ScriptedServer(
-            (out, self) -> {
-              write(out, STREAM_HEAD + chunk("one"));
-              self.clientLeft.get();
-            })) {
+        new ScriptedServer((out, self) -> {
+          write(out, STREAM_HEAD + chunk("one"));
+          self.clientLeft.get();
+        })) {
       StreamHandle call = send(server);
       reply.next();
 
@@ -351,14 +349,13 @@ class EngineHttpTest {
     Semaphore written = new Semaphore(0);
     String large = "x".repeat(100_000);
     try (ScriptedServer server =
-        new ScriptedServer(
-            (out, self) -> {
-              write(out, STREAM_HEAD);
-              for (int i = 0; i < 1_000; i++) {
-                write(out, chunk(large));
-                written.release();
-              }
-            })) {
+        new ScriptedServer((out, self) -> {
+          write(out, STREAM_HEAD);
+          for (int i = 0; i < 1_000; i++) {
+            write(out, chunk(large));
+            written.release();
+          }
+        })) {
       StreamHandle call = send(server);
       reply.next();
 

@@ -202,10 +202,9 @@ class EngineQueueTest {
 
     assertThat(sent).hasSize(1);
     assertThat(clients)
-        .allSatisfy(
-            client ->
-                assertThat(client.reply.events)
-                    .containsExactly("MAY_HAVE_RUN the engine does not answer"));
+        .allSatisfy(client ->
+            assertThat(client.reply.events)
+                .containsExactly("MAY_HAVE_RUN the engine does not answer"));
     assertThat(queue.isIdle()).isTrue();
   }
 

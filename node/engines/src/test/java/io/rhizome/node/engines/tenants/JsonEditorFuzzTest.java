@@ -25,7 +25,8 @@ class JsonEditorFuzzTest {
     List<byte[]> valid =
         Fuzzer.utf8(
             """
-            {"ttl":1, "id":"a\\"b","output":[{"ttl":[{}],"id":7},{"x":NaN , "TTL":"é"}],"n":null}""",
+            {"ttl":1, "id":"a\\"b","output":[{"ttl":[{}],"id":7},{"x":NaN , "TTL":"é"}],"n":null}\
+            """,
             """
             {"response":{"conversation":{"id":"c","ttl":{"a":[[[[1]]]]}},"output":[{"id":""}]}}
 

@@ -25,7 +25,8 @@ class OwnApiTest {
            'messages':[{'role':'system','content':'s'},{'role':'user','content':'','images':['aGk=']},
             {'role':'assistant','content':'','thinking':'t',
              'tool_calls':[{'id':'c','function':{'name':'f','arguments':{'a':1}}}]},
-            {'role':'tool','content':'r','tool_call_id':'c'}]}""");
+            {'role':'tool','content':'r','tool_call_id':'c'}]}\
+          """);
   private static final String THOUGHT = "{'message':{'thinking':'t'}}";
   private static final String TEXT = "{'message':{'content':'x'}}";
   private static final String CALL =
@@ -42,7 +43,8 @@ class OwnApiTest {
             {'role':'user','content':[{'type':'image_url','image_url':{'url':'data:image/png;base64,aGk='}}]},
             {'role':'assistant','content':null,'reasoning':'t',
              'tool_calls':[{'id':'c','function':{'name':'f','arguments':'{\\'a\\':1}'}}]},
-            {'role':'tool','content':'r','tool_call_id':'c'}]"""
+            {'role':'tool','content':'r','tool_call_id':'c'}]\
+            """
                 .formatted(AGENT.path("tools")));
     OwnChat messages =
         own(
@@ -53,7 +55,8 @@ class OwnApiTest {
             {'role':'user','content':[{'type':'image','source':{'data':'aGk='}}]},
             {'role':'assistant','content':[{'type':'thinking','thinking':'t'},
              {'type':'tool_use','id':'c','name':'f','input':{'a':1}}]},
-            {'role':'user','content':[{'type':'tool_result','tool_use_id':'c','content':'r'}]}]""");
+            {'role':'user','content':[{'type':'tool_result','tool_use_id':'c','content':'r'}]}]\
+            """);
     OwnChat response =
         own(
             "/v1/responses",
@@ -63,7 +66,8 @@ class OwnApiTest {
             {'role':'user','content':[{'type':'input_image','image_url':'data:image/png;base64,aGk='}]},
             {'type':'reasoning','encrypted_content':'t'},
             {'type':'function_call','call_id':'c','name':'f','arguments':'{\\'a\\':1}'},
-            {'type':'function_call_output','call_id':'c','output':'r'}]""");
+            {'type':'function_call_output','call_id':'c','output':'r'}]\
+            """);
 
     assertThat(((ObjectNode) chat.body.at("/messages/3")).remove("tool_name").asText())
         .isEqualTo("f");

@@ -38,11 +38,10 @@ final class NativeDirectory {
   static boolean isNoexec(String path, List<String> mounts) {
     return mounts.stream()
         .map(line -> line.split(" ", -1))
-        .filter(
-            fields ->
-                fields.length > 3
-                    && (fields[1].equals("/")
-                        || (path + "/").startsWith(fields[1].replace("\\040", " ") + "/")))
+        .filter(fields ->
+            fields.length > 3
+                && (fields[1].equals("/")
+                    || (path + "/").startsWith(fields[1].replace("\\040", " ") + "/")))
         .reduce((one, next) -> next[1].length() >= one[1].length() ? next : one)
         .filter(fields -> List.of(fields[3].split(",", -1)).contains("noexec"))
         .isPresent();

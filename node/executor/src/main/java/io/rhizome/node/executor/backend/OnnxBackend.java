@@ -180,9 +180,8 @@ public final class OnnxBackend implements Backend {
   private static boolean servesMaps(Manifest manifest, Map<String, NodeInfo> outputs) {
     return manifest.outputs().stream()
         .map(output -> outputs.get(output.name()))
-        .anyMatch(
-            node ->
-                node != null && node.getInfo() instanceof SequenceInfo list && list.sequenceOfMaps);
+        .anyMatch(node ->
+            node != null && node.getInfo() instanceof SequenceInfo list && list.sequenceOfMaps);
   }
 
   private boolean usesFreeCores(Manifest manifest, Device device) {

@@ -70,11 +70,9 @@ public final class OptionalInputs {
     List<Tensor> found = readDefaults(file);
     boolean usable =
         found.stream()
-            .allMatch(
-                tensor ->
-                    !tensor.name().contains(",")
-                        && Tensors.outputMismatch(List.of(specOf(tensor)), List.of(tensor))
-                            == null);
+            .allMatch(tensor ->
+                !tensor.name().contains(",")
+                    && Tensors.outputMismatch(List.of(specOf(tensor)), List.of(tensor)) == null);
     return usable ? found.stream().map(Tensor::name).toList() : List.of();
   }
 
@@ -91,10 +89,9 @@ public final class OptionalInputs {
   /** An input that the manifest declares is not optional. */
   static List<String> namesIn(Manifest manifest) {
     return Stream.of(manifest.parameters().getOrDefault(PARAMETER, "").split(",", -1))
-        .filter(
-            name ->
-                !name.isEmpty()
-                    && manifest.inputs().stream().noneMatch(input -> input.name().equals(name)))
+        .filter(name ->
+            !name.isEmpty()
+                && manifest.inputs().stream().noneMatch(input -> input.name().equals(name)))
         .toList();
   }
 

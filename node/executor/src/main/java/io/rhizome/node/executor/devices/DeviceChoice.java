@@ -121,12 +121,11 @@ public record DeviceChoice(@Nullable Device device) {
     return roomiest(cards, Candidate::freeBytes, neededBytes)
         .or(() -> roomiest(cards, Candidate::roomBytes, neededBytes))
         .or(() -> spreads ? spread(cards, neededBytes) : Optional.empty())
-        .or(
-            () ->
-                usable.stream()
-                    .filter(each -> each.gpu().sharesMemory())
-                    .findFirst()
-                    .map(each -> Placement.on(new Device(each.number()))))
+        .or(() ->
+            usable.stream()
+                .filter(each -> each.gpu().sharesMemory())
+                .findFirst()
+                .map(each -> Placement.on(new Device(each.number()))))
         .orElseGet(() -> noRoom(Device.CPU, neededBytes, mostBytes));
   }
 

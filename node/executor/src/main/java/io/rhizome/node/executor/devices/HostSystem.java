@@ -22,11 +22,10 @@ public final class HostSystem {
         .filter(e -> WINDOWS ? e.getKey().equalsIgnoreCase("PATH") : e.getKey().equals("PATH"))
         .flatMap(path -> Stream.of(path.getValue().split(File.pathSeparator, -1)))
         .filter(directory -> !directory.isEmpty())
-        .flatMap(
-            directory ->
-                WINDOWS
-                    ? pathIfValid(directory.replace("\"", "").strip(), program + ".exe")
-                    : pathIfValid(directory, program));
+        .flatMap(directory ->
+            WINDOWS
+                ? pathIfValid(directory.replace("\"", "").strip(), program + ".exe")
+                : pathIfValid(directory, program));
   }
 
   /** Skips a malformed entry, such as two folders without a semicolon, as the system does. */

@@ -161,15 +161,14 @@ final class OutputComparison {
   private boolean fits(JsonNode given, JsonNode wanted) {
     double pixels = onGpu ? 4 * BOX_PIXELS : BOX_PIXELS;
     return wanted.properties().stream()
-        .allMatch(
-            field -> {
-              JsonNode own = given.path(field.getKey());
-              return switch (field.getKey()) {
-                case "score" -> isNear(own.asDouble(Double.NaN), field.getValue().asDouble());
-                case "box" -> boxDistance(own, field.getValue()) <= pixels;
-                default -> own.equals(field.getValue());
-              };
-            });
+        .allMatch(field -> {
+          JsonNode own = given.path(field.getKey());
+          return switch (field.getKey()) {
+            case "score" -> isNear(own.asDouble(Double.NaN), field.getValue().asDouble());
+            case "box" -> boxDistance(own, field.getValue()) <= pixels;
+            default -> own.equals(field.getValue());
+          };
+        });
   }
 
   private static double boxDistance(JsonNode given, JsonNode wanted) {

@@ -55,10 +55,8 @@ public final class VectorProbe {
     return inputs.size() == 1
         && inputs.get(0).datatype() == Datatype.BYTES
         && model.clientOutputs().stream()
-            .anyMatch(
-                output ->
-                    output.name().equals(TaskOutputs.EMBEDDING)
-                        && output.datatype() == Datatype.FP32);
+            .anyMatch(output ->
+                output.name().equals(TaskOutputs.EMBEDDING) && output.datatype() == Datatype.FP32);
   }
 
   /**

@@ -343,18 +343,17 @@ final class TiffFile {
     ByteBuffer tail = copy.duplicate().order(bytes.order()).position(valuesAt);
     copy.put(bytes.duplicate()).putShort(2, VERSION).putInt(DIRECTORY_OFFSET_AT, bytes.limit());
     copy.putShort((short) fields.size());
-    fields.forEach(
-        (tag, values) -> {
-          int next = copy.position() + ENTRY_BYTES;
-          copy.putShort((short) tag.number).putShort(tag.type).putInt(values.length);
-          if (values.length * sizeOf(tag.type) <= Integer.BYTES) {
-            writeValues(tag, values, copy);
-          } else {
-            copy.putInt(tail.position());
-            writeValues(tag, values, tail);
-          }
-          copy.position(next);
-        });
+    fields.forEach((tag, values) -> {
+      int next = copy.position() + ENTRY_BYTES;
+      copy.putShort((short) tag.number).putShort(tag.type).putInt(values.length);
+      if (values.length * sizeOf(tag.type) <= Integer.BYTES) {
+        writeValues(tag, values, copy);
+      } else {
+        copy.putInt(tail.position());
+        writeValues(tag, values, tail);
+      }
+      copy.position(next);
+    });
     return copy.clear();
   }
 

@@ -222,12 +222,11 @@ final class DeclaredSteps implements AutoCloseable {
   private boolean areEncoded(List<Tensor> given) {
     return task != null
         && given.stream()
-            .anyMatch(
-                tensor ->
-                    tensor.datatype() == Datatype.BYTES
-                        || (!optional.isOptional(tensor.name())
-                            && manifest.inputs().stream()
-                                .noneMatch(input -> input.name().equals(tensor.name()))));
+            .anyMatch(tensor ->
+                tensor.datatype() == Datatype.BYTES
+                    || (!optional.isOptional(tensor.name())
+                        && manifest.inputs().stream()
+                            .noneMatch(input -> input.name().equals(tensor.name()))));
   }
 
   /**

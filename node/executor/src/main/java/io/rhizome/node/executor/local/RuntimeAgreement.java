@@ -85,10 +85,8 @@ final class RuntimeAgreement {
     double unit = Math.min(1, Rounding.floats(right).map(Math::abs).max().orElse(0));
     PrimitiveIterator.OfDouble values = Rounding.floats(given).iterator();
     return Rounding.floats(right)
-        .allMatch(
-            value ->
-                Math.abs(values.nextDouble() - value)
-                    <= TOLERANCE * Math.max(unit, Math.abs(value)));
+        .allMatch(value ->
+            Math.abs(values.nextDouble() - value) <= TOLERANCE * Math.max(unit, Math.abs(value)));
   }
 
   private static double dot(double[] one, double[] other) {

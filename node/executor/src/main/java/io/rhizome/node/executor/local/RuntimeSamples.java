@@ -75,13 +75,12 @@ record RuntimeSamples(boolean ofTexts, List<List<Tensor>> timed, List<List<Tenso
 
   private static boolean hasFixedRows(ResidentModel resident) {
     return resident.manifest().inputs().stream()
-        .allMatch(
-            input ->
-                (input.datatype() == Datatype.FP32 || input.datatype() == Datatype.UINT8)
-                    && !input.shape().isEmpty()
-                    && input.shape().lastIndexOf(-1L) < 1
-                    && Math.abs(Tensors.elements(input.shape())) <= MAX_ROW_ELEMENTS
-                    && (!input.hasAnyBatch() || resident.batching().independentRows()));
+        .allMatch(input ->
+            (input.datatype() == Datatype.FP32 || input.datatype() == Datatype.UINT8)
+                && !input.shape().isEmpty()
+                && input.shape().lastIndexOf(-1L) < 1
+                && Math.abs(Tensors.elements(input.shape())) <= MAX_ROW_ELEMENTS
+                && (!input.hasAnyBatch() || resident.batching().independentRows()));
   }
 
   /**
@@ -140,11 +139,10 @@ record RuntimeSamples(boolean ofTexts, List<List<Tensor>> timed, List<List<Tenso
   /** Keeps the example's other inputs, such as a ranker's query. */
   private static List<Tensor> withTexts(List<Tensor> example, List<String> texts) {
     return example.stream()
-        .map(
-            input ->
-                input.name().equals(TEXT)
-                    ? ByteStrings.ofTexts(TEXT, List.of((long) texts.size()), texts)
-                    : input)
+        .map(input ->
+            input.name().equals(TEXT)
+                ? ByteStrings.ofTexts(TEXT, List.of((long) texts.size()), texts)
+                : input)
         .toList();
   }
 

@@ -298,14 +298,13 @@ final class RuntimeTrials implements AutoCloseable {
     private void report() {
       model
           .runtime()
-          .ifPresent(
-              chosen ->
-                  log.info(
-                      "model '{}' runs with {} in {}: {}",
-                      resident.manifest().name(),
-                      chosen.name(),
-                      chosen.precision(),
-                      chosen.reason()));
+          .ifPresent(chosen ->
+              log.info(
+                  "model '{}' runs with {} in {}: {}",
+                  resident.manifest().name(),
+                  chosen.name(),
+                  chosen.precision(),
+                  chosen.reason()));
     }
   }
 }

@@ -104,10 +104,9 @@ final class CompiledModel implements AutoCloseable {
                 .toArray(String[]::new));
     long[] compiled = new long[1];
     try {
-      callWithLargeStack(
-          () ->
-              OpenVinoApi.coreCompileModelProps(
-                  core, model, device, properties.size(), pairs, compiled));
+      callWithLargeStack(() ->
+          OpenVinoApi.coreCompileModelProps(
+              core, model, device, properties.size(), pairs, compiled));
     } finally {
       Reference.reachabilityFence(pairs);
     }

@@ -133,16 +133,15 @@ record SentenceSettings(ModelSettings model, ModelSettings transformer, List<Str
     List<String> notes = new ArrayList<>();
     prompts()
         .byName()
-        .forEach(
-            (name, text) -> {
-              if (!text.isEmpty()) {
-                notes.add(
-                    name.equals(model.text(DEFAULT_PROMPT, ""))
-                        ? "note: the default prompt %s is applied".formatted(TextNode.valueOf(text))
-                        : "note: a request with the input_type or prompt_name '%s' gets the prompt %s"
-                            .formatted(name, TextNode.valueOf(text)));
-              }
-            });
+        .forEach((name, text) -> {
+          if (!text.isEmpty()) {
+            notes.add(
+                name.equals(model.text(DEFAULT_PROMPT, ""))
+                    ? "note: the default prompt %s is applied".formatted(TextNode.valueOf(text))
+                    : "note: a request with the input_type or prompt_name '%s' gets the prompt %s"
+                        .formatted(name, TextNode.valueOf(text)));
+          }
+        });
     return notes;
   }
 

@@ -102,12 +102,11 @@ public final class TaskFiles {
   /** The files that a task needs, by their names in a manifest. */
   public SortedMap<String, Path> needed(TaskType task) {
     SortedMap<String, Path> needed = new TreeMap<>();
-    files.forEach(
-        (path, file) -> {
-          if (task.files().contains(path)) {
-            needed.put(nameInManifest(path), file);
-          }
-        });
+    files.forEach((path, file) -> {
+      if (task.files().contains(path)) {
+        needed.put(nameInManifest(path), file);
+      }
+    });
     return needed;
   }
 

@@ -100,15 +100,13 @@ final class TextImageEmbedding implements ModelTask {
   private static TensorSpec pixelInput(List<TensorSpec> inputs) {
     return inputs.stream()
         .skip(1)
-        .filter(
-            input ->
-                input.name().equals(PIXELS) && inputs.stream().allMatch(TensorSpec::hasAnyBatch))
+        .filter(input ->
+            input.name().equals(PIXELS) && inputs.stream().allMatch(TensorSpec::hasAnyBatch))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "its inputs %s are not any number of texts and then of images; push the file that has both encoders, or the model's own weights"
-                        .formatted(inputs)));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "its inputs %s are not any number of texts and then of images; push the file that has both encoders, or the model's own weights"
+                    .formatted(inputs)));
   }
 
   private static List<TensorSpec> tokenInputs(List<TensorSpec> inputs) {

@@ -35,11 +35,10 @@ class OnnxThreadsTest {
           await()
               .atMost(LIMIT)
               .pollInterval(Duration.ofMillis(1))
-              .untilAsserted(
-                  () -> {
-                    assertThat(run(session, threads, 1)).isEqualTo(alone);
-                    assertThat(threads.parkedThreads()).isEqualTo(count - 1);
-                  });
+              .untilAsserted(() -> {
+                assertThat(run(session, threads, 1)).isEqualTo(alone);
+                assertThat(threads.parkedThreads()).isEqualTo(count - 1);
+              });
           assertThat(run(session, threads, 1)).isEqualTo(alone);
           assertThat(run(session, threads, count)).isEqualTo(alone);
           await().atMost(LIMIT).until(() -> threads.parkedThreads() == 0);

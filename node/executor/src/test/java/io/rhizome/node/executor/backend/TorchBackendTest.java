@@ -142,14 +142,13 @@ class TorchBackendTest {
       List<Callable<Boolean>> work = new ArrayList<>();
       for (int caller = 0; caller < 8; caller++) {
         int offset = caller * 45;
-        work.add(
-            () -> {
-              for (int i = 0; i < IMAGES; i++) {
-                int index = (i + offset) % IMAGES;
-                requireStored(index, logits(index));
-              }
-              return true;
-            });
+        work.add(() -> {
+          for (int i = 0; i < IMAGES; i++) {
+            int index = (i + offset) % IMAGES;
+            requireStored(index, logits(index));
+          }
+          return true;
+        });
       }
       for (Future<Boolean> done :
           callers.invokeAll(work, Patience.LIMIT_SECONDS, TimeUnit.SECONDS)) {

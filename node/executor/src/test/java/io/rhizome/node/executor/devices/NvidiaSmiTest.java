@@ -80,12 +80,12 @@ class NvidiaSmiTest {
   void readsTheVersionsOfTheDriverAndOfTheVisibleCards() throws Exception {
     String script =
         """
-    case $1 in
-      *driver_version) echo 'GPU-1, %s' ;;
-      *compute_cap) %s ;;
-      *) echo 'GPU-1, 8192, 7680, 3, New'; echo 'GPU-2, 8192, 7680, 3, Old' ;;
-    esac
-    """;
+        case $1 in
+          *driver_version) echo 'GPU-1, %s' ;;
+          *compute_cap) %s ;;
+          *) echo 'GPU-1, 8192, 7680, 3, New'; echo 'GPU-2, 8192, 7680, 3, Old' ;;
+        esac
+        """;
     Map<String, String> environment =
         Map.of("PATH", directory.toString(), "CUDA_VISIBLE_DEVICES", "0");
     write(script.formatted("570.86.16", "echo 'GPU-1, 12.0'; echo 'GPU-2, 6.1'"));

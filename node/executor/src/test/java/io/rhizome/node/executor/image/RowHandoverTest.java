@@ -79,11 +79,10 @@ class RowHandoverTest {
 
   private void run(RowHandover.Decoder decoder, RowSink sink) throws Exception {
     FutureTask<Boolean> task =
-        new FutureTask<>(
-            () -> {
-              RowHandover.run(decoder, ROWS, ROW_BYTES, sink);
-              return true;
-            });
+        new FutureTask<>(() -> {
+          RowHandover.run(decoder, ROWS, ROW_BYTES, sink);
+          return true;
+        });
     new Worker(task).start();
     task.get();
   }

@@ -202,9 +202,8 @@ class GpuModelsTest {
 
   @Test
   void refusesAGpuToAnEngineThatUsesNone() {
-    assertThatThrownBy(
-            () ->
-                executor.place(MODEL, model("echo", 1), DeviceChoice.parse("gpu:0"), GpuRoom.AS_IS))
+    assertThatThrownBy(() ->
+            executor.place(MODEL, model("echo", 1), DeviceChoice.parse("gpu:0"), GpuRoom.AS_IS))
         .hasMessage("model 'm' cannot run on gpu:0: the engine 'echo' runs on the CPU only")
         .extracting(e -> ((InferenceException) e).code())
         .isEqualTo(Code.LOCAL_FAULT);

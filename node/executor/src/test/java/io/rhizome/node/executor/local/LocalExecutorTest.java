@@ -314,11 +314,8 @@ class LocalExecutorTest {
     closer.join(Patience.LIMIT.toMillis());
     assertThat(gate.freed()).isTrue();
     assertThat(infer(executor, x(3)).failure().code()).isEqualTo(Code.CLOSED);
-    assertThatThrownBy(
-            () ->
-                await(
-                    executor.load(
-                        ModelFixtures.id("b"), GateBackend.MANIFEST, NOWHERE, Device.CPU)))
+    assertThatThrownBy(() ->
+            await(executor.load(ModelFixtures.id("b"), GateBackend.MANIFEST, NOWHERE, Device.CPU)))
         .extracting(e -> ((InferenceException) e).code())
         .isEqualTo(Code.CLOSED);
   }

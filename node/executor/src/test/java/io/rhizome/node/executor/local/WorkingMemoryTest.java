@@ -70,14 +70,13 @@ class WorkingMemoryTest {
     for (int i = 0; i <= WorkingMemory.MAX_WAITING; i++) {
       int number = i;
       Thread thread =
-          new Thread(
-              () ->
-                  run(
-                      LARGE,
-                      () -> {
-                        order.add(number);
-                        return gate.join();
-                      }));
+          new Thread(() ->
+              run(
+                  LARGE,
+                  () -> {
+                    order.add(number);
+                    return gate.join();
+                  }));
       thread.start();
       threads.add(thread);
       assertThat(waiting.poll(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)).isEqualTo(i);

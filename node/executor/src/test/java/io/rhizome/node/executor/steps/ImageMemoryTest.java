@@ -28,14 +28,13 @@ class ImageMemoryTest {
     ImageMemory.Lease first = memory.reserve(3 * MIB);
     CompletableFuture<ImageMemory.Lease> second = new CompletableFuture<>();
     Thread waiting =
-        new Thread(
-            () -> {
-              try {
-                second.complete(memory.reserve(2 * MIB));
-              } catch (ImageException e) {
-                second.completeExceptionally(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            second.complete(memory.reserve(2 * MIB));
+          } catch (ImageException e) {
+            second.completeExceptionally(e);
+          }
+        });
     waiting.start();
     await().until(() -> waiting.getState() == Thread.State.WAITING);
     assertThat(second).isNotDone();

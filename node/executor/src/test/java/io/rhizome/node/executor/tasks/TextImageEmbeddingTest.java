@@ -101,10 +101,9 @@ class TextImageEmbeddingTest {
         utf8("cat"));
 
     assertThat(calls).containsExactly("[[1, 5], [1, 3, 1, 1]]");
-    assertThatThrownBy(
-            () ->
-                model("SiglipModel", "input_ids:INT64[-1,-1]" + PIXELS, "embedding:FP32[-1,2]")
-                    .describe())
+    assertThatThrownBy(() ->
+            model("SiglipModel", "input_ids:INT64[-1,-1]" + PIXELS, "embedding:FP32[-1,2]")
+                .describe())
         .hasMessageContaining("one length");
   }
 
@@ -127,9 +126,8 @@ class TextImageEmbeddingTest {
     TestRepository clip =
         model("CLIPModel", "input_ids:INT64[-1,-1]" + PIXELS, "embedding:FP32[-1,2]");
 
-    assertThatThrownBy(
-            () ->
-                embed(clip, TextShapes.TEXT_OR_IMAGE, utf8("cat"), utf8("data:image/png;base64,")))
+    assertThatThrownBy(() ->
+            embed(clip, TextShapes.TEXT_OR_IMAGE, utf8("cat"), utf8("data:image/png;base64,")))
         .hasMessageContaining("image 1");
   }
 

@@ -66,10 +66,8 @@ record AnswerEmbedders(
     boolean fits =
         vectorsOf(first)
             .flatMap(kept -> vectorsOf(other).map(kept::matches))
-            .orElseGet(
-                () ->
-                    labelOf(first).equals(labelOf(other))
-                        || lookUp(other, exempt::test).orElse(false));
+            .orElseGet(() ->
+                labelOf(first).equals(labelOf(other)) || lookUp(other, exempt::test).orElse(false));
     return fits
         ? Optional.empty()
         : Optional.of(

@@ -83,12 +83,11 @@ final class EligibleSites implements Function<Job, List<Offer>> {
     ClusterView now = view.get();
     return target(spec)
         .map(found -> now.rules(request(spec, found)).closedFor(""))
-        .flatMap(
-            rules ->
-                rules.encrypted() && !siteEncrypted.getAsBoolean()
-                    ? Optional.of(
-                        "residencyZones require an encrypted device on every node of the site, which all store its jobs")
-                    : now.node(now.self()).map(here -> rules.checkTransit(here.place())));
+        .flatMap(rules ->
+            rules.encrypted() && !siteEncrypted.getAsBoolean()
+                ? Optional.of(
+                    "residencyZones require an encrypted device on every node of the site, which all store its jobs")
+                : now.node(now.self()).map(here -> rules.checkTransit(here.place())));
   }
 
   /** Returns the rule for the relays that a job's items and results may pass through. */
@@ -116,13 +115,12 @@ final class EligibleSites implements Function<Job, List<Offer>> {
     OptionalDouble best =
         holders.serving().entrySet().stream()
             .filter(entry -> request.version() == 0 || request.version() == entry.getKey())
-            .map(
-                entry ->
-                    entry.getValue().stream()
-                        .flatMap(id -> now.node(id).stream())
-                        .filter(node -> mayRun(now, rules, node))
-                        .mapToDouble(node -> weight(objective, node))
-                        .min())
+            .map(entry ->
+                entry.getValue().stream()
+                    .flatMap(id -> now.node(id).stream())
+                    .filter(node -> mayRun(now, rules, node))
+                    .mapToDouble(node -> weight(objective, node))
+                    .min())
             .flatMapToDouble(OptionalDouble::stream)
             .findFirst();
     if (best.isPresent()) {

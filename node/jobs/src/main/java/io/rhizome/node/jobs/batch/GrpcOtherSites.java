@@ -172,11 +172,10 @@ public final class GrpcOtherSites implements OtherSites {
               var call = node.newCall(JobExchangeGrpc.getHandOverMethod(), transferOf(job.spec()));
               var unusedRequests = ClientCalls.asyncClientStreamingCall(call, sending);
               try {
-                return sending.run(
-                    taker -> {
-                      taker.accept(first);
-                      items.forEach(item -> taker.accept(message(item)));
-                    });
+                return sending.run(taker -> {
+                  taker.accept(first);
+                  items.forEach(item -> taker.accept(message(item)));
+                });
               } catch (IOException e) {
                 if (sending.mayBeDone()) {
                   return HandOverResponse.getDefaultInstance();

@@ -119,12 +119,11 @@ public final class GrpcSitePeers implements SitePeers {
     MembershipView view = membership.get();
     SortedMap<String, NodeId> found = new TreeMap<>();
     view.members()
-        .forEach(
-            (id, member) -> {
-              if (!id.equals(view.self()) && member.status().usable() && isOfSite(id)) {
-                found.put(id.toString(), id);
-              }
-            });
+        .forEach((id, member) -> {
+          if (!id.equals(view.self()) && member.status().usable() && isOfSite(id)) {
+            found.put(id.toString(), id);
+          }
+        });
     return found;
   }
 
@@ -132,10 +131,9 @@ public final class GrpcSitePeers implements SitePeers {
   public Collection<SitePeer> neighbours() {
     List<SitePeer> neighbours = new ArrayList<>();
     members()
-        .forEach(
-            (name, id) ->
-                neighbours.add(
-                    new SitePeer(name, Optional.ofNullable(fresh(id)).map(PeerReport::part))));
+        .forEach((name, id) ->
+            neighbours.add(
+                new SitePeer(name, Optional.ofNullable(fresh(id)).map(PeerReport::part))));
     return neighbours;
   }
 
@@ -147,13 +145,12 @@ public final class GrpcSitePeers implements SitePeers {
   private SortedMap<String, PeerReport> freshReports() {
     SortedMap<String, PeerReport> freshReports = new TreeMap<>();
     members()
-        .forEach(
-            (name, id) -> {
-              PeerReport last = fresh(id);
-              if (last != null) {
-                freshReports.put(name, last);
-              }
-            });
+        .forEach((name, id) -> {
+          PeerReport last = fresh(id);
+          if (last != null) {
+            freshReports.put(name, last);
+          }
+        });
     return freshReports;
   }
 
@@ -185,19 +182,18 @@ public final class GrpcSitePeers implements SitePeers {
             SiteServiceGrpc.getGetPartMethod(),
             GetPartRequest.getDefaultInstance(),
             PeerCalls.within(Duration.ofSeconds(ASK_SECONDS)))
-        .handle(
-            (answer, error) -> {
-              if (error == null) {
-                onReport(id, answer);
-                return true;
-              }
-              Status.Code code = Status.fromThrowable(error).getCode();
-              if (code == Status.Code.UNIMPLEMENTED) {
-                // After any other failure, the last report is left to expire.
-                reports.remove(id);
-              }
-              return code == Status.Code.UNIMPLEMENTED || code == Status.Code.PERMISSION_DENIED;
-            });
+        .handle((answer, error) -> {
+          if (error == null) {
+            onReport(id, answer);
+            return true;
+          }
+          Status.Code code = Status.fromThrowable(error).getCode();
+          if (code == Status.Code.UNIMPLEMENTED) {
+            // After any other failure, the last report is left to expire.
+            reports.remove(id);
+          }
+          return code == Status.Code.UNIMPLEMENTED || code == Status.Code.PERMISSION_DENIED;
+        });
   }
 
   private void onReport(NodeId id, GetPartResponse answer) {
@@ -247,11 +243,10 @@ public final class GrpcSitePeers implements SitePeers {
         JobPart.newBuilder().setEntry(UnsafeByteOperations.unsafeWrap(entry.encode())).build();
     try {
       var unused =
-          sending.run(
-              taker -> {
-                taker.accept(first);
-                from.read(entry, piece -> taker.accept(message(piece)));
-              });
+          sending.run(taker -> {
+            taker.accept(first);
+            from.read(entry, piece -> taker.accept(message(piece)));
+          });
     } catch (IOException e) {
       throw new IOException(peer + ": " + e.getMessage(), e);
     }

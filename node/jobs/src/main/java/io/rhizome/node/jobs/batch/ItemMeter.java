@@ -68,9 +68,8 @@ final class ItemMeter {
 
   private Optional<String> siteOf(String name) {
     return membership.get().members().values().stream()
-        .filter(
-            member ->
-                name.equals(member.state().labels().getOrDefault("name", member.id().shortName())))
+        .filter(member ->
+            name.equals(member.state().labels().getOrDefault("name", member.id().shortName())))
         .findFirst()
         .map(SiteMessages::site);
   }

@@ -85,15 +85,14 @@ public final class JobMessages {
     status
         .bill()
         .sites()
-        .forEach(
-            (site, used) ->
-                sites
-                    .computeIfAbsent(site, JobSite.newBuilder()::setSite)
-                    .setItems(used.items())
-                    .setRunSeconds(used.runSeconds())
-                    .setMovedBytes(used.movedBytes() + used.modelBytes())
-                    .setComputeCost(used.computeCost())
-                    .setTransferCost(used.transferCost()));
+        .forEach((site, used) ->
+            sites
+                .computeIfAbsent(site, JobSite.newBuilder()::setSite)
+                .setItems(used.items())
+                .setRunSeconds(used.runSeconds())
+                .setMovedBytes(used.movedBytes() + used.modelBytes())
+                .setComputeCost(used.computeCost())
+                .setTransferCost(used.transferCost()));
     return sites.values().stream().map(JobSite.Builder::build).toList();
   }
 

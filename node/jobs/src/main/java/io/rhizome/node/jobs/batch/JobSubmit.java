@@ -78,21 +78,17 @@ final class JobSubmit implements Subscriber<HttpObject> {
     // The wait for the job store has its own limit, and its error names the reason.
     ctx.clearRequestTimeout();
     RestErrors.setReceiving(ctx, true);
-    then(
-        () -> {
-          BodyUnpacker.requireKnown(ctx.request().headers());
-          JobParams params = new JobParams(ctx);
-          var caller = RestGuard.caller(ctx);
-          submission =
-              parts
-                  .jobs()
-                  .submit(
-                      caller,
-                      params.spec(parts.jobs(), caller),
-                      params.firstItem(),
-                      params.dryRun());
-          requestMore(given);
-        });
+    then(() -> {
+      BodyUnpacker.requireKnown(ctx.request().headers());
+      JobParams params = new JobParams(ctx);
+      var caller = RestGuard.caller(ctx);
+      submission =
+          parts
+              .jobs()
+              .submit(
+                  caller, params.spec(parts.jobs(), caller), params.firstItem(), params.dryRun());
+      requestMore(given);
+    });
   }
 
   private void requestMore(Subscription from) {
@@ -112,14 +108,13 @@ final class JobSubmit implements Subscriber<HttpObject> {
       }
     }
     byte[] taken = part;
-    then(
-        () -> {
-          unpacker.unpack(taken, lines::feed);
-          begun().flush();
-          if (from != null) {
-            requestMore(from);
-          }
-        });
+    then(() -> {
+      unpacker.unpack(taken, lines::feed);
+      begun().flush();
+      if (from != null) {
+        requestMore(from);
+      }
+    });
   }
 
   private void add(int number, byte[] line)
@@ -190,10 +185,9 @@ final class JobSubmit implements Subscriber<HttpObject> {
   }
 
   private void onEvicted() {
-    then(
-        () -> {
-          throw new RefusedException(ServingError.memoryFull(hold));
-        });
+    then(() -> {
+      throw new RefusedException(ServingError.memoryFull(hold));
+    });
   }
 
   private TenantJobs.Submission begun() {
@@ -207,17 +201,16 @@ final class JobSubmit implements Subscriber<HttpObject> {
   @Override
   public void onComplete() {
     ctx.clearRequestTimeout();
-    then(
-        () -> {
-          unpacker.end(lines::feed);
-          lines.end();
-          if (records != null) {
-            records.end();
-          }
-          HttpResponse accepted = JobEndpoints.message(JobMessages.info(begun().accept()));
-          end();
-          answer.complete(accepted);
-        });
+    then(() -> {
+      unpacker.end(lines::feed);
+      lines.end();
+      if (records != null) {
+        records.end();
+      }
+      HttpResponse accepted = JobEndpoints.message(JobMessages.info(begun().accept()));
+      end();
+      answer.complete(accepted);
+    });
   }
 
   @Override
@@ -243,12 +236,11 @@ final class JobSubmit implements Subscriber<HttpObject> {
             },
             parts.blocking());
     var unused =
-        work.whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                fail(failure);
-              }
-            });
+        work.whenComplete((done, failure) -> {
+          if (failure != null) {
+            fail(failure);
+          }
+        });
   }
 
   private void fail(Throwable failure) {

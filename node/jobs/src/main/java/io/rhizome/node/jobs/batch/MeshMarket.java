@@ -182,18 +182,17 @@ final class MeshMarket implements Market {
     int count = Block.sizeOf(item);
     return items
         .run(job, item, tries)
-        .thenApply(
-            outcome -> {
-              if (!(outcome instanceof Answered plain)) {
-                return outcome;
-              }
-              Answered answered = meter.measure(job.spec(), plain, nanoClock.getAsLong() - begun);
-              samples.add(
-                  survey(job.spec()).key().model(),
-                  answered.site(),
-                  ItemMeter.sample(answered, itemBytes).scaledTo(itemBytes / count));
-              return answered;
-            });
+        .thenApply(outcome -> {
+          if (!(outcome instanceof Answered plain)) {
+            return outcome;
+          }
+          Answered answered = meter.measure(job.spec(), plain, nanoClock.getAsLong() - begun);
+          samples.add(
+              survey(job.spec()).key().model(),
+              answered.site(),
+              ItemMeter.sample(answered, itemBytes).scaledTo(itemBytes / count));
+          return answered;
+        });
   }
 
   @Override

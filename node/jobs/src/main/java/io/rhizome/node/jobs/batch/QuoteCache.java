@@ -102,12 +102,11 @@ final class QuoteCache {
     }
     return call.apply(nodes.get(0), request)
         .handle((quote, error) -> error == null ? new Quoted(quote) : best)
-        .thenCompose(
-            answer ->
-                answer instanceof Quoted quoted
-                        && quoted.quote().getRefusal().isEmpty()
-                        && (loaded || quoted.quote().getObstacle().isEmpty())
-                    ? CompletableFuture.completedFuture(answer)
-                    : ask(nodes.subList(1, nodes.size()), request, loaded, answer));
+        .thenCompose(answer ->
+            answer instanceof Quoted quoted
+                    && quoted.quote().getRefusal().isEmpty()
+                    && (loaded || quoted.quote().getObstacle().isEmpty())
+                ? CompletableFuture.completedFuture(answer)
+                : ask(nodes.subList(1, nodes.size()), request, loaded, answer));
   }
 }

@@ -51,16 +51,15 @@ final class QuoteService extends JobQuoteServiceGrpc.JobQuoteServiceImplBase {
   public void getQuote(GetQuoteRequest request, StreamObserver<GetQuoteResponse> observer) {
     var unused =
         quote(request)
-            .whenComplete(
-                (quote, error) -> {
-                  if (error == null) {
-                    observer.onNext(quote);
-                    observer.onCompleted();
-                  } else {
-                    observer.onError(
-                        Status.UNAVAILABLE.withDescription(error.getMessage()).asException());
-                  }
-                });
+            .whenComplete((quote, error) -> {
+              if (error == null) {
+                observer.onNext(quote);
+                observer.onCompleted();
+              } else {
+                observer.onError(
+                    Status.UNAVAILABLE.withDescription(error.getMessage()).asException());
+              }
+            });
   }
 
   CompletableFuture<GetQuoteResponse> quote(GetQuoteRequest request) {
@@ -68,23 +67,22 @@ final class QuoteService extends JobQuoteServiceGrpc.JobQuoteServiceImplBase {
     Sample sample = samples.of(key.model(), site).orElse(Sample.NONE);
     return copies
         .prospect(key, request.getProfile())
-        .thenApply(
-            prospect -> {
-              // Only an engine's model is served without files.
-              boolean ofEngine =
-                  prospect.profile().getEngine().isEmpty()
-                      && request.getProfile().getEngine().isEmpty();
-              return GetQuoteResponse.newBuilder()
-                  .setRefusal(refusal.get())
-                  .setObstacle(prospect.obstacle())
-                  .setProfile(prospect.profile())
-                  .setWorkers(ofEngine ? serving.load(key.model()).limit() : workers)
-                  .setMeanRunSeconds(meanRunSeconds(key))
-                  .setItemRunSeconds(sample.runSeconds())
-                  .setItemBytes(sample.itemBytes())
-                  .setResultBytes(sample.resultBytes())
-                  .build();
-            });
+        .thenApply(prospect -> {
+          // Only an engine's model is served without files.
+          boolean ofEngine =
+              prospect.profile().getEngine().isEmpty()
+                  && request.getProfile().getEngine().isEmpty();
+          return GetQuoteResponse.newBuilder()
+              .setRefusal(refusal.get())
+              .setObstacle(prospect.obstacle())
+              .setProfile(prospect.profile())
+              .setWorkers(ofEngine ? serving.load(key.model()).limit() : workers)
+              .setMeanRunSeconds(meanRunSeconds(key))
+              .setItemRunSeconds(sample.runSeconds())
+              .setItemBytes(sample.itemBytes())
+              .setResultBytes(sample.resultBytes())
+              .build();
+        });
   }
 
   private double meanRunSeconds(VersionKey key) {

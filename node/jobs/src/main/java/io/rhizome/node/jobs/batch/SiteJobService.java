@@ -285,11 +285,8 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
                   .answers()
                   .find(new JobId(request.getJob()), digest)
                   .map(UnsafeByteOperations::unsafeWrap)
-                  .orElseThrow(
-                      () ->
-                          Status.NOT_FOUND
-                              .withDescription("no such answer here")
-                              .asRuntimeException());
+                  .orElseThrow(() ->
+                      Status.NOT_FOUND.withDescription("no such answer here").asRuntimeException());
           return FetchAnswerResponse.newBuilder().setAnswer(answer).build();
         });
   }

@@ -55,13 +55,12 @@ final class SiteMessages {
             .setSummary(part.summary())
             .setWallMillis(wallMillis);
     part.group()
-        .ifPresent(
-            group ->
-                message.setGroup(
-                    SiteGroup.newBuilder()
-                        .setLead(group.lead())
-                        .setNodes(group.nodes())
-                        .setWrites(group.writes())));
+        .ifPresent(group ->
+            message.setGroup(
+                SiteGroup.newBuilder()
+                    .setLead(group.lead())
+                    .setNodes(group.nodes())
+                    .setWrites(group.writes())));
     return message.build();
   }
 

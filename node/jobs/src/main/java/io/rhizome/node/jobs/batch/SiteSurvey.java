@@ -75,21 +75,20 @@ record SiteSurvey(VersionKey key, boolean isCurrent, SortedMap<String, SiteNodes
             Comparator.comparing((NodeView node) -> !serving.contains(node.id()))
                 .thenComparing(node -> !withFiles.contains(node.id())))
         .collect(Collectors.groupingBy(node -> node.place().site()))
-        .forEach(
-            (site, nodes) -> {
-              List<NodeView> allowed =
-                  nodes.stream().filter(node -> EligibleSites.mayRun(view, rules, node)).toList();
-              sites.put(
-                  site,
-                  new SiteNodes(
-                      nodes.get(0).place(),
-                      allowed,
-                      allowed.stream().filter(node -> serving.contains(node.id())).toList(),
-                      nodes.stream().anyMatch(node -> withFiles.contains(node.id())),
-                      allowed.isEmpty()
-                          ? denialReason(view, rules, nodes.get(0))
-                          : toStore.apply(site).orElse("")));
-            });
+        .forEach((site, nodes) -> {
+          List<NodeView> allowed =
+              nodes.stream().filter(node -> EligibleSites.mayRun(view, rules, node)).toList();
+          sites.put(
+              site,
+              new SiteNodes(
+                  nodes.get(0).place(),
+                  allowed,
+                  allowed.stream().filter(node -> serving.contains(node.id())).toList(),
+                  nodes.stream().anyMatch(node -> withFiles.contains(node.id())),
+                  allowed.isEmpty()
+                      ? denialReason(view, rules, nodes.get(0))
+                      : toStore.apply(site).orElse("")));
+        });
     return new SiteSurvey(new VersionKey(request.model(), version), version == current, sites);
   }
 

@@ -296,12 +296,11 @@ public final class TenantJobs {
     ModelNames.Target target =
         names
             .resolve(spec.model(), spec.version(), runtime.random())
-            .orElseThrow(
-                () ->
-                    new JobException(
-                        JobException.Code.NOT_FOUND,
-                        "policy does not give the name '%s' to version %d"
-                            .formatted(spec.model(), spec.version())));
+            .orElseThrow(() ->
+                new JobException(
+                    JobException.Code.NOT_FOUND,
+                    "policy does not give the name '%s' to version %d"
+                        .formatted(spec.model(), spec.version())));
     access.requireModel(caller.tenant(), target.names());
     return access.admit(caller);
   }

@@ -242,15 +242,14 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   /** Notes that a peer has reported, come or gone. Does not block. */
   public void onPeersChanged() {
     Collection<SitePeer> neighbours = node.neighbours().get();
-    update(
-        nowNanos -> {
-          hasReportingPeers = neighbours.stream().anyMatch(peer -> peer.said().isPresent());
-          plan.onPeers(nowNanos, neighbours);
-          if (closed && plan.summary().nodes().stream().anyMatch(this::isRevokedPeer)) {
-            // The others replace its copies before a further node can leave.
-            plan.onUse(nowNanos);
-          }
-        });
+    update(nowNanos -> {
+      hasReportingPeers = neighbours.stream().anyMatch(peer -> peer.said().isPresent());
+      plan.onPeers(nowNanos, neighbours);
+      if (closed && plan.summary().nodes().stream().anyMatch(this::isRevokedPeer)) {
+        // The others replace its copies before a further node can leave.
+        plan.onUse(nowNanos);
+      }
+    });
   }
 
   private boolean isRevokedPeer(String name) {

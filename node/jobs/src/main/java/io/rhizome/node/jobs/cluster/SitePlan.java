@@ -272,12 +272,11 @@ final class SitePlan {
         }
       }
     }
-    here.forEach(
-        (name, since) -> {
-          if (now - since >= STABLE_NANOS) {
-            counted.add(name);
-          }
-        });
+    here.forEach((name, since) -> {
+      if (now - since >= STABLE_NANOS) {
+        counted.add(name);
+      }
+    });
     boolean may = own.counted().isEmpty() || own.here() >= Site.quorum(own.counted().size());
     return may && !counted.equals(status.counted()) && !counted.isEmpty()
         ? new Action(Kind.COUNT, counted)

@@ -201,11 +201,10 @@ final class ClaimQueue {
   /** Finds candidates for each pool that has room. */
   private void scan(long nowNanos, JobStore store) throws JobException {
     List<OpenJobs.Open> open = new ArrayList<>(jobs.list(store));
-    open.removeIf(
-        each ->
-            each.entry().cancelled()
-                || isBackingOff(each.job().id(), nowNanos)
-                || !mayBegin(each.job()));
+    open.removeIf(each ->
+        each.entry().cancelled()
+            || isBackingOff(each.job().id(), nowNanos)
+            || !mayBegin(each.job()));
     open.sort(Comparator.comparing(OpenJobs.Open::job, Job.MOST_URGENT_FIRST));
     candidates.values().removeIf(Deque::isEmpty);
     skipped.clear();
@@ -229,12 +228,11 @@ final class ClaimQueue {
         toSteal.put(pool, last.stream().map(toCandidate).toList());
       }
     }
-    toSteal.forEach(
-        (pool, last) -> {
-          if (queue(pool).isEmpty()) {
-            queue(pool).addAll(last);
-          }
-        });
+    toSteal.forEach((pool, last) -> {
+      if (queue(pool).isEmpty()) {
+        queue(pool).addAll(last);
+      }
+    });
   }
 
   private FreeSlices freeSlices(long nowNanos, JobStore store, OpenJobs.Open open)

@@ -257,10 +257,9 @@ final class JobScheduler {
       }
       if (wanted.objective() == Objective.ENERGY
           && facts.quotes().stream()
-              .anyMatch(
-                  other ->
-                      other.standing() == Standing.LOADED
-                          && other.energyWeight() < quote.energyWeight())) {
+              .anyMatch(other ->
+                  other.standing() == Standing.LOADED
+                      && other.energyWeight() < quote.energyWeight())) {
         return Quote.excluded(quote.site(), "another site has a lower energyWeight");
       }
       return maxItems(quote) < 1
@@ -299,10 +298,9 @@ final class JobScheduler {
         return List.of();
       }
       return quotes.stream()
-          .filter(
-              quote ->
-                  pace(quote.site()).silentSeconds(facts.nowNanos())
-                      <= OVERDUE_SECONDS + usualSeconds(quote))
+          .filter(quote ->
+              pace(quote.site()).silentSeconds(facts.nowNanos())
+                  <= OVERDUE_SECONDS + usualSeconds(quote))
           .flatMap(quote -> plan.at(quote.site()).shares().stream())
           .toList();
     }

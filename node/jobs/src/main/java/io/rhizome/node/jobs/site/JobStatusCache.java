@@ -59,12 +59,11 @@ final class JobStatusCache {
 
   private void keep(Map<JobStore.Entry, JobStatus> found) {
     synchronized (done) {
-      found.forEach(
-          (entry, status) -> {
-            if (status.state() == State.DONE && isSettled(status)) {
-              done.put(entry, status);
-            }
-          });
+      found.forEach((entry, status) -> {
+        if (status.state() == State.DONE && isSettled(status)) {
+          done.put(entry, status);
+        }
+      });
     }
   }
 

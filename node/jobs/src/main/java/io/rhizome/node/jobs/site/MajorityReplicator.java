@@ -87,11 +87,10 @@ final class MajorityReplicator {
     CompletionService<String> calls = new ExecutorCompletionService<>(executor);
     int open = 0;
     for (String peer : reached) {
-      calls.submit(
-          () -> {
-            call.keep(peer);
-            return peer;
-          });
+      calls.submit(() -> {
+        call.keep(peer);
+        return peer;
+      });
       open++;
     }
     local.keep();

@@ -81,12 +81,10 @@ record OffloadPlan(Optional<String> elsewhere, SortedMap<String, Integer> shares
   /** Converts the items that a scheduler gives other sites to slices. */
   static SortedMap<String, Integer> shares(Job job, Map<String, Integer> due, String home) {
     SortedMap<String, Integer> shares = new TreeMap<>();
-    due.forEach(
-        (site, items) ->
-            shares.put(
-                site,
-                slices(
-                    job, Math.min(items, MAX_PART_BLOCKS / job.sliceBlocks() * job.sliceItems()))));
+    due.forEach((site, items) ->
+        shares.put(
+            site,
+            slices(job, Math.min(items, MAX_PART_BLOCKS / job.sliceBlocks() * job.sliceItems()))));
     shares.remove(home);
     return shares;
   }

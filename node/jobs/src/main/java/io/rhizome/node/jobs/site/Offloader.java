@@ -306,11 +306,10 @@ public final class Offloader implements StartConditions, AutoCloseable {
 
   private List<Market.Quote> withShunned(List<Market.Quote> quotes) {
     return quotes.stream()
-        .map(
-            quote ->
-                Optional.ofNullable(shunned.get(quote.site()))
-                    .map(shun -> quote.lost(shun.why()))
-                    .orElse(quote))
+        .map(quote ->
+            Optional.ofNullable(shunned.get(quote.site()))
+                .map(shun -> quote.lost(shun.why()))
+                .orElse(quote))
         .toList();
   }
 
@@ -348,12 +347,11 @@ public final class Offloader implements StartConditions, AutoCloseable {
 
   /** Marks all parts of the job as ended, except the given ones. */
   private void endOthers(Job job, Set<Offload> away) {
-    tracked.forEach(
-        (part, parent) -> {
-          if (parent.equals(job) && !away.contains(part)) {
-            ended.put(part, job);
-          }
-        });
+    tracked.forEach((part, parent) -> {
+      if (parent.equals(job) && !away.contains(part)) {
+        ended.put(part, job);
+      }
+    });
     tracked.keySet().removeAll(ended.keySet());
   }
 

@@ -183,11 +183,10 @@ public final class SiteJobs implements Jobs {
     Optional<JournalEntry> here = context.journal().entry(id);
     return store
         .job(id)
-        .or(
-            () ->
-                here.map(JournalEntry::job)
-                    .filter(job -> !context.mayHaveExpired(job))
-                    .map(context.journal().cancellations()::entryOf));
+        .or(() ->
+            here.map(JournalEntry::job)
+                .filter(job -> !context.mayHaveExpired(job))
+                .map(context.journal().cancellations()::entryOf));
   }
 
   private JobStore.Entry require(JobStore store, JobId id) throws JobException {
@@ -351,12 +350,11 @@ public final class SiteJobs implements Jobs {
       return new ItemResult(
           result.item(),
           ItemResult.Kind.ANSWER,
-          answer.orElseThrow(
-              () ->
-                  new JobException(
-                      Code.UNAVAILABLE,
-                      "the result of item %d of job %s is on no reachable node"
-                          .formatted(result.item(), job.id()))));
+          answer.orElseThrow(() ->
+              new JobException(
+                  Code.UNAVAILABLE,
+                  "the result of item %d of job %s is on no reachable node"
+                      .formatted(result.item(), job.id()))));
     } catch (IOException e) {
       throw new JobException(
           Code.UNAVAILABLE, "the answer to item " + result.item() + ": " + e.getMessage(), e);

@@ -323,10 +323,9 @@ final class SliceRun {
     state =
         store
             .change(slice, SliceChange.renew(state, stepEnd))
-            .orElseThrow(
-                () ->
-                    new JobException(
-                        JobException.Code.CONFLICT, "another node took " + slice + " over"));
+            .orElseThrow(() ->
+                new JobException(
+                    JobException.Code.CONFLICT, "another node took " + slice + " over"));
     renewedNanos = System.nanoTime();
   }
 

@@ -203,14 +203,13 @@ class JobServiceTest {
   private static Metadata refused(Status.Code code, String words, ThrowingCallable call) {
     List<Metadata> trailers = new ArrayList<>();
     assertThatThrownBy(call)
-        .satisfies(
-            failure -> {
-              Status status = Status.fromThrowable(failure);
-              assertThat(status.getCode()).isEqualTo(code);
-              assertThat(status.getDescription()).contains(words);
-              Metadata with = Status.trailersFromThrowable(failure);
-              trailers.add(with == null ? new Metadata() : with);
-            })
+        .satisfies(failure -> {
+          Status status = Status.fromThrowable(failure);
+          assertThat(status.getCode()).isEqualTo(code);
+          assertThat(status.getDescription()).contains(words);
+          Metadata with = Status.trailersFromThrowable(failure);
+          trailers.add(with == null ? new Metadata() : with);
+        })
         .isInstanceOfAny(StatusException.class, StatusRuntimeException.class);
     return trailers.get(0);
   }

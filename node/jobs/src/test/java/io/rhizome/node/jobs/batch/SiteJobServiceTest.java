@@ -131,14 +131,13 @@ class SiteJobServiceTest {
   }
 
   private void occupy(ExecutorService threads) {
-    threads.execute(
-        () -> {
-          try {
-            end.await();
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
+    threads.execute(() -> {
+      try {
+        end.await();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    });
   }
 
   @Test
@@ -184,10 +183,9 @@ class SiteJobServiceTest {
     occupy(blocking);
     occupy(siteThreads);
     await()
-        .untilAsserted(
-            () -> {
-              var unused = peers.poll(nodes.id(1));
-              assertThat(peers.reached()).containsExactly(other);
-            });
+        .untilAsserted(() -> {
+          var unused = peers.poll(nodes.id(1));
+          assertThat(peers.reached()).containsExactly(other);
+        });
   }
 }

@@ -76,11 +76,10 @@ final class IgniteSiteTest extends IgniteSiteFixture {
 
     assertThat(Ignition.ignite("a").cluster().currentBaselineTopology())
         .singleElement()
-        .satisfies(
-            node ->
-                assertThat(node.attributes().keySet())
-                    .doesNotContain("java.home")
-                    .doesNotContainAnyElementsOf(System.getenv().keySet()));
+        .satisfies(node ->
+            assertThat(node.attributes().keySet())
+                .doesNotContain("java.home")
+                .doesNotContainAnyElementsOf(System.getenv().keySet()));
     assertThat(Ignition.ignite("a").cluster().localNode().attributes())
         .containsEntry("org.apache.ignite.jvm.args", "");
     site.stop("a");
@@ -150,15 +149,14 @@ final class IgniteSiteTest extends IgniteSiteFixture {
     }
     List<JobStore> stores = new CopyOnWriteArrayList<>(List.of(store));
     FutureTask<JobStore> joins =
-        new FutureTask<>(
-            () -> {
-              site.start("b");
-              stores.add(site.store("b"));
-              site.counting("b", "a", "b");
-              site.start("c");
-              stores.add(site.store("c"));
-              return site.counting("c", "a", "b", "c");
-            });
+        new FutureTask<>(() -> {
+          site.start("b");
+          stores.add(site.store("b"));
+          site.counting("b", "a", "b");
+          site.start("c");
+          stores.add(site.store("c"));
+          return site.counting("c", "a", "b", "c");
+        });
     new Thread(joins).start();
 
     Set<Integer> sizes = new HashSet<>();
@@ -166,13 +164,12 @@ final class IgniteSiteTest extends IgniteSiteFixture {
         .atMost(Duration.ofMinutes(5))
         .pollInterval(Duration.ofMillis(1))
         .ignoreException(JobException.class)
-        .until(
-            () -> {
-              for (JobStore each : stores) {
-                sizes.add(each.jobs().size());
-              }
-              return joins.isDone();
-            });
+        .until(() -> {
+          for (JobStore each : stores) {
+            sizes.add(each.jobs().size());
+          }
+          return joins.isDone();
+        });
 
     assertThat(joins.get().jobs()).hasSize(count);
     assertThat(sizes).containsExactly(count);

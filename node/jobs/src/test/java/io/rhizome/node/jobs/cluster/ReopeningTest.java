@@ -107,11 +107,10 @@ final class ReopeningTest extends IgniteSiteFixture {
     Awaitility.await("Ignite to be unloaded")
         .atMost(Patience.LIMIT)
         .pollInterval(Duration.ofSeconds(2))
-        .until(
-            () -> {
-              System.gc();
-              return loader.get() == null;
-            });
+        .until(() -> {
+          System.gc();
+          return loader.get() == null;
+        });
     assertThat(ObjectInputFilter.Config.getSerialFilter()).as("its filter").isNotNull();
     site.use("a");
     assertThatIsFinished(site.store("a"), JOB);

@@ -87,17 +87,15 @@ final class TestSite implements AutoCloseable {
   void rest() {
     Awaitility.await("the store to close")
         .atMost(LIMIT)
-        .until(
-            () -> {
-              if (running.values().stream()
-                  .anyMatch(site -> site.part().phase() == StorePhase.OPEN)) {
-                passedNanos.addAndGet(ClosingPlan.QUIET_NANOS);
-                running.values().forEach(IgniteSite::onIdle);
-              }
-              return running.values().stream().allMatch(IgniteSite::isClosed)
-                  && Thread.getAllStackTraces().keySet().stream()
-                      .noneMatch(thread -> thread.getName().equals("jobs-site"));
-            });
+        .until(() -> {
+          if (running.values().stream().anyMatch(site -> site.part().phase() == StorePhase.OPEN)) {
+            passedNanos.addAndGet(ClosingPlan.QUIET_NANOS);
+            running.values().forEach(IgniteSite::onIdle);
+          }
+          return running.values().stream().allMatch(IgniteSite::isClosed)
+              && Thread.getAllStackTraces().keySet().stream()
+                  .noneMatch(thread -> thread.getName().equals("jobs-site"));
+        });
   }
 
   /** Uses the store at a node, and lets the others see that. */
@@ -127,12 +125,11 @@ final class TestSite implements AutoCloseable {
 
   private Collection<SitePeer> neighbours(String self) {
     List<SitePeer> found = new ArrayList<>();
-    running.forEach(
-        (name, site) -> {
-          if (!name.equals(self) && !hidden.contains(name) && !hidden.contains(self)) {
-            found.add(new SitePeer(name, Optional.of(site.part())));
-          }
-        });
+    running.forEach((name, site) -> {
+      if (!name.equals(self) && !hidden.contains(name) && !hidden.contains(self)) {
+        found.add(new SitePeer(name, Optional.of(site.part())));
+      }
+    });
     return found;
   }
 
@@ -195,10 +192,9 @@ final class TestSite implements AutoCloseable {
             name + " counting " + wanted,
             () ->
                 find(name)
-                    .filter(
-                        store ->
-                            store.site().all().equals(wanted)
-                                && store.site().present().containsAll(wanted)))
+                    .filter(store ->
+                        store.site().all().equals(wanted)
+                            && store.site().present().containsAll(wanted)))
         .orElseThrow();
   }
 

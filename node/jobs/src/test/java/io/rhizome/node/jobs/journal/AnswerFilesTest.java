@@ -93,11 +93,10 @@ final class AnswerFilesTest {
         List<Future<?>> all = new ArrayList<>();
         for (int j = 0; j < 4; j++) {
           all.add(
-              threads.submit(
-                  () -> {
-                    answers.keep(job, DIGEST, ANSWER);
-                    return answers.find(job, DIGEST).orElseThrow();
-                  }));
+              threads.submit(() -> {
+                answers.keep(job, DIGEST, ANSWER);
+                return answers.find(job, DIGEST).orElseThrow();
+              }));
         }
         for (Future<?> each : all) {
           assertThat(each.get()).isEqualTo(ANSWER);

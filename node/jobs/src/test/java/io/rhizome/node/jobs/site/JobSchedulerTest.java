@@ -84,9 +84,8 @@ class JobSchedulerTest {
 
   private Decision decide() {
     Map<String, Integer> parts = new TreeMap<>();
-    busy.forEach(
-        (site, items) ->
-            parts.put(site, items > 30 * speeds.getOrDefault(site, 0) ? 2 : Math.min(1, items)));
+    busy.forEach((site, items) ->
+        parts.put(site, items > 30 * speeds.getOrDefault(site, 0) ? 2 : Math.min(1, items)));
     Map<String, Long> doneBytes = new TreeMap<>();
     done.forEach((site, items) -> doneBytes.put(site, (long) items * ITEM_BYTES));
     long leftBytes = (long) (job.items() - bill.total().items()) * ITEM_BYTES;
@@ -116,34 +115,32 @@ class JobSchedulerTest {
     decision.recalled().forEach(site -> open += Objects.requireNonNullElse(busy.remove(site), 0));
     decision
         .due()
-        .forEach(
-            (site, due) -> {
-              int given =
-                  Math.min(
-                      open,
-                      site.equals("home")
-                          ? Math.min(due, Math.max(0, 32 - busy.getOrDefault(site, 0)))
-                          : due);
-              open -= given;
-              busy.merge(site, given, Integer::sum);
-            });
-    speeds.forEach(
-        (site, speed) -> {
-          int ran = Math.min(speed, busy.getOrDefault(site, 0));
-          if (ran > 0) {
-            busy.merge(site, -ran, Integer::sum);
-            done.merge(site, ran, Integer::sum);
-            bill =
-                bill.plus(
-                    site,
-                    Usage.ofRuns(
-                        ran,
-                        TimeUnit.SECONDS.toNanos(ran),
-                        0,
-                        market.tariff(site).cost(ran, now()),
-                        now()));
-          }
+        .forEach((site, due) -> {
+          int given =
+              Math.min(
+                  open,
+                  site.equals("home")
+                      ? Math.min(due, Math.max(0, 32 - busy.getOrDefault(site, 0)))
+                      : due);
+          open -= given;
+          busy.merge(site, given, Integer::sum);
         });
+    speeds.forEach((site, speed) -> {
+      int ran = Math.min(speed, busy.getOrDefault(site, 0));
+      if (ran > 0) {
+        busy.merge(site, -ran, Integer::sum);
+        done.merge(site, ran, Integer::sum);
+        bill =
+            bill.plus(
+                site,
+                Usage.ofRuns(
+                    ran,
+                    TimeUnit.SECONDS.toNanos(ran),
+                    0,
+                    market.tariff(site).cost(ran, now()),
+                    now()));
+      }
+    });
     second++;
   }
 

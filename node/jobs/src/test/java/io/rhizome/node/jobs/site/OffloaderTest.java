@@ -102,14 +102,13 @@ final class OffloaderTest {
         throw new IOException("jobs are off there");
       }
       try (Jobs.Upload upload = jobs().upload(job.spec(), 0)) {
-        items.forEach(
-            item -> {
-              try {
-                upload.add(item);
-              } catch (JobException e) {
-                throw new IOException(e);
-              }
-            });
+        items.forEach(item -> {
+          try {
+            upload.add(item);
+          } catch (JobException e) {
+            throw new IOException(e);
+          }
+        });
         assertThat(upload.accept().job().items()).isEqualTo(job.items());
       } catch (JobException e) {
         throw new IOException(e);
@@ -429,15 +428,14 @@ final class OffloaderTest {
   private static ItemRunner unreliable(Set<String> answered) {
     Set<String> tried = ConcurrentHashMap.newKeySet();
     return (job, item, tries) ->
-        CompletableFuture.supplyAsync(
-            () -> {
-              byte[] answer = answer(job.spec(), item);
-              if (item[0] % 8 == 0 && tried.add(read(answer))) {
-                return item[0] == 0 ? new ItemRunner.Failed("once") : new ItemRunner.Later("busy");
-              }
-              answered.add(job.spec().model());
-              return new Answered(answer);
-            });
+        CompletableFuture.supplyAsync(() -> {
+          byte[] answer = answer(job.spec(), item);
+          if (item[0] % 8 == 0 && tried.add(read(answer))) {
+            return item[0] == 0 ? new ItemRunner.Failed("once") : new ItemRunner.Later("busy");
+          }
+          answered.add(job.spec().model());
+          return new Answered(answer);
+        });
   }
 
   @ParameterizedTest(name = "seed {0}")

@@ -148,14 +148,13 @@ public final class Membership implements Supplier<MembershipView> {
     SortedMap<NodeId, Member> members = new TreeMap<>();
     gossiped
         .members()
-        .forEach(
-            (id, member) -> {
-              if (now.isNode(id) && !member.isOutdated()) {
-                Member known = labelled(member, now.labels(id));
-                Roster.Entry limited = id.equals(gossiped.self()) ? null : now.limited(id);
-                members.put(id, limited == null ? known : withinRights(known, limited.rights()));
-              }
-            });
+        .forEach((id, member) -> {
+          if (now.isNode(id) && !member.isOutdated()) {
+            Member known = labelled(member, now.labels(id));
+            Roster.Entry limited = id.equals(gossiped.self()) ? null : now.limited(id);
+            members.put(id, limited == null ? known : withinRights(known, limited.rights()));
+          }
+        });
     return new MembershipView(gossiped.self(), gossiped.version() + now.revision(), members);
   }
 

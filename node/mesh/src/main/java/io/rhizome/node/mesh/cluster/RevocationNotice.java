@@ -90,11 +90,10 @@ public final class RevocationNotice {
     var unused =
         report
             .thenAcceptAsync(first -> action.accept(first.text()), threads)
-            .exceptionally(
-                failure -> {
-                  log.error("a revoked node could not stop all its work", failure);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              log.error("a revoked node could not stop all its work", failure);
+              return null;
+            });
   }
 
   /**

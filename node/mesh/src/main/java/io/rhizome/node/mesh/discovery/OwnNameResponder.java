@@ -81,11 +81,10 @@ final class OwnNameResponder extends JmDNSImpl {
   static void removeOtherHosts(DNSIncoming query, String ownName) {
     query
         .getQuestions()
-        .removeIf(
-            question ->
-                switch (question.getRecordType()) {
-                  case TYPE_A, TYPE_AAAA, TYPE_A6 -> !question.getName().equalsIgnoreCase(ownName);
-                  default -> false;
-                });
+        .removeIf(question ->
+            switch (question.getRecordType()) {
+              case TYPE_A, TYPE_AAAA, TYPE_A6 -> !question.getName().equalsIgnoreCase(ownName);
+              default -> false;
+            });
   }
 }

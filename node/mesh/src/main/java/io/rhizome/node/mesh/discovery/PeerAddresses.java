@@ -120,10 +120,9 @@ public final class PeerAddresses {
     return peers.stream()
         .filter(peer -> !peer.id().equals(self))
         .sorted(
-            Comparator.comparing(
-                    (Sighting peer) ->
-                        !siteOf(peer).equals(site)
-                            && MemberAddresses.isPrivate(peer.state().mesh().host()))
+            Comparator.comparing((Sighting peer) ->
+                    !siteOf(peer).equals(site)
+                        && MemberAddresses.isPrivate(peer.state().mesh().host()))
                 .thenComparingLong(peer -> peer.id().prefix() ^ self.prefix()))
         .flatMap(peer -> MemberAddresses.mesh(peer.state()).stream())
         .distinct()

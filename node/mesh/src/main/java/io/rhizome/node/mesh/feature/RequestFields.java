@@ -24,13 +24,12 @@ public final class RequestFields {
     List<String> names = List.of(known);
     object
         .fieldNames()
-        .forEachRemaining(
-            name -> {
-              if (!names.contains(name)) {
-                throw new InputException(
-                    "unknown field " + Excerpt.of(name) + Suggestions.suggestion("", name, names));
-              }
-            });
+        .forEachRemaining(name -> {
+          if (!names.contains(name)) {
+            throw new InputException(
+                "unknown field " + Excerpt.of(name) + Suggestions.suggestion("", name, names));
+          }
+        });
     this.object = object;
   }
 

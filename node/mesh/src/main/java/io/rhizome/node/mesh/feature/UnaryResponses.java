@@ -12,14 +12,13 @@ public final class UnaryResponses {
   /** Sends the response, or the gRPC status that it failed with. */
   public static <T> void send(CompletableFuture<T> response, StreamObserver<T> observer) {
     var unused =
-        response.whenComplete(
-            (value, error) -> {
-              if (error == null) {
-                observer.onNext(value);
-                observer.onCompleted();
-              } else {
-                observer.onError(Status.fromThrowable(error).asRuntimeException());
-              }
-            });
+        response.whenComplete((value, error) -> {
+          if (error == null) {
+            observer.onNext(value);
+            observer.onCompleted();
+          } else {
+            observer.onError(Status.fromThrowable(error).asRuntimeException());
+          }
+        });
   }
 }

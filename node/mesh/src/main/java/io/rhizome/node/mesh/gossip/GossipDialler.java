@@ -194,11 +194,10 @@ final class GossipDialler {
       if (connection != null) {
         links
             .meter(connection, from)
-            .ifPresent(
-                link -> {
-                  unmetered = null;
-                  lateMeter = link.background();
-                });
+            .ifPresent(link -> {
+              unmetered = null;
+              lateMeter = link.background();
+            });
       }
     }
 

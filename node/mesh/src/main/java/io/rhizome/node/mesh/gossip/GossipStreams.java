@@ -128,11 +128,10 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
         at == null
             ? openTo(to)
             : openTo(to).or(() -> latest(stream -> stream.isTo(to))).or(() -> dial(at, to));
-    found.ifPresent(
-        stream -> {
-          stream.used(nanoClock.getAsLong());
-          stream.send(ticket);
-        });
+    found.ifPresent(stream -> {
+      stream.used(nanoClock.getAsLong());
+      stream.send(ticket);
+    });
     return found.isPresent();
   }
 

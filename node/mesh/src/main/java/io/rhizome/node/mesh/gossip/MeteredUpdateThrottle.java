@@ -53,12 +53,11 @@ public final class MeteredUpdateThrottle {
       var unused =
           exchange
               .get()
-              .whenComplete(
-                  (done, error) -> {
-                    if (error != null) {
-                      sent.remove(key, next);
-                    }
-                  });
+              .whenComplete((done, error) -> {
+                if (error != null) {
+                  sent.remove(key, next);
+                }
+              });
     }
   }
 }

@@ -100,14 +100,11 @@ public final class OwnCertificate implements PortCertificate.Source {
   public synchronized boolean installHostCertificate(List<X509Certificate> released) {
     Optional<CurrentCertificate> next =
         Optional.ofNullable(held)
-            .flatMap(
-                hostCertificate ->
-                    hostCertificate
-                        .replacedBy(released)
-                        .filter(
-                            offered ->
-                                offered.mayReplace(
-                                    hostCertificate, wantedNumber(hostCertificate))));
+            .flatMap(hostCertificate ->
+                hostCertificate
+                    .replacedBy(released)
+                    .filter(offered ->
+                        offered.mayReplace(hostCertificate, wantedNumber(hostCertificate))));
     next.ifPresent(hostCertificate -> held = hostCertificate);
     return next.isPresent();
   }
@@ -239,12 +236,11 @@ public final class OwnCertificate implements PortCertificate.Source {
     }
     return steadyTime()
         .filter(hostCertificate::isLapsing)
-        .map(
-            now ->
-                ProblemKind.CERTIFICATE_EXPIRY.ofThisNode(
-                    "the certificate for this node's addresses and host names lasts from %s to %s, and is not renewed while its peers dispute the date"
-                        .formatted(hostCertificate.from(), hostCertificate.until()),
-                    "set the clock that the problem clock-wrong names"));
+        .map(now ->
+            ProblemKind.CERTIFICATE_EXPIRY.ofThisNode(
+                "the certificate for this node's addresses and host names lasts from %s to %s, and is not renewed while its peers dispute the date"
+                    .formatted(hostCertificate.from(), hostCertificate.until()),
+                "set the clock that the problem clock-wrong names"));
   }
 
   /** Returns a problem if none of the node's renewers is still enrolled. */
@@ -294,12 +290,11 @@ public final class OwnCertificate implements PortCertificate.Source {
   public Optional<Problem> authorityProblem(X500Principal present) {
     return Optional.ofNullable(issued)
         .filter(certificate -> !certificate.getIssuerX500Principal().equals(present))
-        .map(
-            certificate ->
-                ProblemKind.CERTIFICATE_AUTHORITY.ofThisNode(
-                    "the certificate that clients see is from a CA that has been replaced, so"
-                        + " clients with the new ca.pem refuse it",
-                    remedy()));
+        .map(certificate ->
+            ProblemKind.CERTIFICATE_AUTHORITY.ofThisNode(
+                "the certificate that clients see is from a CA that has been replaced, so"
+                    + " clients with the new ca.pem refuse it",
+                remedy()));
   }
 
   /** The serial number of the certificate that the CA issued, in hexadecimal. */
@@ -344,10 +339,9 @@ public final class OwnCertificate implements PortCertificate.Source {
         .filter(host -> !others.contains(host) && isCertifiable(host))
         .filter(host -> !host.equals(machine) || stableName().isEmpty())
         .findFirst()
-        .map(
-            host ->
-                ProblemKind.CERTIFICATE_ADDRESS.ofThisNode(
-                    "the certificate that clients see does not name this node's address " + host,
-                    remedy()));
+        .map(host ->
+            ProblemKind.CERTIFICATE_ADDRESS.ofThisNode(
+                "the certificate that clients see does not name this node's address " + host,
+                remedy()));
   }
 }

@@ -209,12 +209,11 @@ public final class ConnectionLimit {
       Promise<Boolean> ended = port.executor().newPromise();
       Runnable end = () -> ended.trySuccess(true);
       Future<?> limit = port.executor().schedule(end, SET_UP_LIMIT_SECONDS, TimeUnit.SECONDS);
-      ended.addListener(
-          done -> {
-            limit.cancel(false);
-            queue.onSetUp(loops.runtime().nanos() - startNanos);
-            advance(port);
-          });
+      ended.addListener(done -> {
+        limit.cancel(false);
+        queue.onSetUp(loops.runtime().nanos() - startNanos);
+        advance(port);
+      });
       // A loop polls before it runs a timer that one of its own tasks has set.
       runOn(
           connection,

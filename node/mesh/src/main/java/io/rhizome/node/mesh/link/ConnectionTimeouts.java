@@ -80,12 +80,11 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
             loops.runtime()::nanos);
     builder
         .intercept(calls)
-        .channelFactory(
-            () -> {
-              Channel socket = sockets.newChannel();
-              socket.pipeline().addFirst(new ConnectionTimeouts(link, watch, calls));
-              return socket;
-            });
+        .channelFactory(() -> {
+          Channel socket = sockets.newChannel();
+          socket.pipeline().addFirst(new ConnectionTimeouts(link, watch, calls));
+          return socket;
+        });
     return calls;
   }
 
@@ -138,12 +137,11 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
     context.channel().config().setConnectTimeoutMillis(millis);
     context
         .connect(to, from, promise)
-        .addListener(
-            connected -> {
-              if (!connected.isSuccess()) {
-                watch.onTrouble();
-              }
-            });
+        .addListener(connected -> {
+          if (!connected.isSuccess()) {
+            watch.onTrouble();
+          }
+        });
   }
 
   @Override

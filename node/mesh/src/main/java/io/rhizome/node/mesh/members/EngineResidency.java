@@ -111,12 +111,11 @@ public final class EngineResidency {
   /** Returns what {@link #withWeights} put into the advertisement of an engine's model. */
   public static ModelOrigin origin(Residency held) {
     return weights(held)
-        .map(
-            weights ->
-                new ModelOrigin(
-                    weights,
-                    HexFormat.fromHexDigitsToLong(held.manifest(), DATE_START, DIGEST_START),
-                    ""))
+        .map(weights ->
+            new ModelOrigin(
+                weights,
+                HexFormat.fromHexDigitsToLong(held.manifest(), DATE_START, DIGEST_START),
+                ""))
         .orElse(ModelOrigin.UNKNOWN);
   }
 

@@ -220,11 +220,10 @@ public final class FarMembers {
   public boolean mayHaveUnknownHolders(String model, long version, Predicate<Member> allowed) {
     if (!mayExist()
         || followedModels().getOrDefault(model, List.of()).stream()
-            .anyMatch(
-                copy ->
-                    copy.held().version() == version
-                        && copy.held().state().isServed()
-                        && allowed.test(copy.holder()))) {
+            .anyMatch(copy ->
+                copy.held().version() == version
+                    && copy.held().state().isServed()
+                    && allowed.test(copy.holder()))) {
       return false;
     }
     synchronized (this) {
@@ -256,9 +255,8 @@ public final class FarMembers {
               view.version(),
               view.members().values().stream()
                   .filter(member -> member.status().usable())
-                  .flatMap(
-                      member ->
-                          member.state().models().stream().map(held -> new Copy(member, held)))
+                  .flatMap(member ->
+                      member.state().models().stream().map(held -> new Copy(member, held)))
                   .collect(Collectors.groupingBy(copy -> copy.held().model())));
       followed = known;
     }
@@ -294,14 +292,13 @@ public final class FarMembers {
       var unused =
           source
               .ask(question)
-              .whenComplete(
-                  (members, failure) -> {
-                    try {
-                      onAnswer(question, answer, members);
-                    } finally {
-                      asked.complete(null);
-                    }
-                  });
+              .whenComplete((members, failure) -> {
+                try {
+                  onAnswer(question, answer, members);
+                } finally {
+                  asked.complete(null);
+                }
+              });
     }
     return result;
   }
@@ -344,12 +341,11 @@ public final class FarMembers {
   public synchronized void doubt(NodeId node) {
     answers
         .values()
-        .forEach(
-            answer -> {
-              if (answer.members.stream().anyMatch(member -> member.id().equals(node))) {
-                answer.freshUntilNanos = Math.min(answer.freshUntilNanos, nanoClock.getAsLong());
-              }
-            });
+        .forEach(answer -> {
+          if (answer.members.stream().anyMatch(member -> member.id().equals(node))) {
+            answer.freshUntilNanos = Math.min(answer.freshUntilNanos, nanoClock.getAsLong());
+          }
+        });
   }
 
   /** Forgets the answers that nobody uses. Call it every few seconds. */
@@ -362,13 +358,12 @@ public final class FarMembers {
       long now = nanoClock.getAsLong();
       answers
           .entrySet()
-          .removeIf(
-              entry ->
-                  now - entry.getValue().usedNanos >= entry.getKey().subject().keptNanos
-                      && (entry.getKey().subject() == Subject.ALL
-                          || entry.getValue().members.stream()
-                              .map(Member::id)
-                              .noneMatch(source::isInUse)));
+          .removeIf(entry ->
+              now - entry.getValue().usedNanos >= entry.getKey().subject().keptNanos
+                  && (entry.getKey().subject() == Subject.ALL
+                      || entry.getValue().members.stream()
+                          .map(Member::id)
+                          .noneMatch(source::isInUse)));
     }
     publish();
   }
@@ -378,16 +373,13 @@ public final class FarMembers {
       SortedMap<NodeId, Member> members = new TreeMap<>();
       answers.values().stream()
           .sorted(Comparator.comparingLong(answer -> answer.usedNanos))
-          .forEach(
-              answer ->
-                  answer.members.forEach(
-                      member -> members.merge(member.id(), member, FarMembers::combine)));
+          .forEach(answer ->
+              answer.members.forEach(
+                  member -> members.merge(member.id(), member, FarMembers::combine)));
       boolean complete =
           answers.entrySet().stream()
-              .anyMatch(
-                  entry ->
-                      entry.getKey().subject() == Subject.ALL
-                          && !entry.getValue().members.isEmpty());
+              .anyMatch(entry ->
+                  entry.getKey().subject() == Subject.ALL && !entry.getValue().members.isEmpty());
       if (members.equals(fetched.members()) && complete == fetched.complete()) {
         return;
       }

@@ -33,11 +33,10 @@ public final class Places {
         written.contains(ENCRYPTED_ZONE + "*")
             ? List.of()
             : written.stream()
-                .map(
-                    zone ->
-                        zone.startsWith(ENCRYPTED_ZONE)
-                            ? zone.substring(ENCRYPTED_ZONE.length())
-                            : zone)
+                .map(zone ->
+                    zone.startsWith(ENCRYPTED_ZONE)
+                        ? zone.substring(ENCRYPTED_ZONE.length())
+                        : zone)
                 .toList();
     return new RouteRules(
             zones,

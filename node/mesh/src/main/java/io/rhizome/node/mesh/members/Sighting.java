@@ -76,9 +76,8 @@ public record Sighting(
     List<Residency> missing =
         (restarted ? allModels() : awaited)
             .stream()
-                .filter(
-                    old ->
-                        member.state().models().stream().noneMatch(now -> isSameVersion(old, now)))
+                .filter(old ->
+                    member.state().models().stream().noneMatch(now -> isSameVersion(old, now)))
                 .toList();
     long seen;
     if (member.status().usable()) {

@@ -72,10 +72,9 @@ public record PathRanking(
             && peer.reachability() instanceof Reachability.Via;
     return Stream.concat(relayPaths.paths().stream(), usual.stream())
         .distinct()
-        .filter(
-            path ->
-                !(remote && path.isDirect())
-                    && (relayPaths.paths().contains(path) || isPlausible(path)))
+        .filter(path ->
+            !(remote && path.isDirect())
+                && (relayPaths.paths().contains(path) || isPlausible(path)))
         .sorted(Comparator.comparing(this::fails).thenComparing(PeerPath::isDirect))
         .toList();
   }
@@ -289,11 +288,8 @@ public record PathRanking(
 
   private List<PeerPath> behindNat() {
     return PeerPaths.behindNat(view, peer).stream()
-        .flatMap(
-            hop ->
-                hop.equals(peer.id())
-                    ? direct().stream()
-                    : Stream.of(PeerPath.through(peer.id(), hop)))
+        .flatMap(hop ->
+            hop.equals(peer.id()) ? direct().stream() : Stream.of(PeerPath.through(peer.id(), hop)))
         .toList();
   }
 }

@@ -283,12 +283,11 @@ public final class PathTable {
         ? List.of()
         : paths.stream()
             .filter(path -> !path.isDirect())
-            .map(
-                path ->
-                    path.onward().stream()
-                        .filter(mayRelay.negate())
-                        .findFirst()
-                        .orElse(path.firstHop()))
+            .map(path ->
+                path.onward().stream()
+                    .filter(mayRelay.negate())
+                    .findFirst()
+                    .orElse(path.firstHop()))
             .toList();
   }
 
@@ -509,12 +508,11 @@ public final class PathTable {
   private void noteHelpedMembers(long nowNanos, MembershipView view) {
     helpedSinceNanos
         .keySet()
-        .removeIf(
-            id ->
-                view.member(id)
-                    .filter(member -> member.status().usable() && !member.relaying().dialsOutOnly())
-                    .filter(member -> !(member.reachability() instanceof Reachability.Direct))
-                    .isEmpty());
+        .removeIf(id ->
+            view.member(id)
+                .filter(member -> member.status().usable() && !member.relaying().dialsOutOnly())
+                .filter(member -> !(member.reachability() instanceof Reachability.Direct))
+                .isEmpty());
     for (Member member : view.members().values()) {
       if (member.status().usable() && PeerPaths.isBehindBrokenLink(member)) {
         helpedSinceNanos.putIfAbsent(member.id(), nowNanos);

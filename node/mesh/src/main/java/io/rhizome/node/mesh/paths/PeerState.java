@@ -151,11 +151,10 @@ final class PeerState {
       return;
     }
     faults++;
-    forget(
-        (other, finding) ->
-            finding instanceof PathEvidence.Works
-                && nowNanos - finding.atNanos() > STALE_NANOS
-                && (path.isDirect() || !other.isDirect()));
+    forget((other, finding) ->
+        finding instanceof PathEvidence.Works
+            && nowNanos - finding.atNanos() > STALE_NANOS
+            && (path.isDirect() || !other.isDirect()));
     put(path, new PathEvidence.Fails(nowNanos, nowNanos, fault, 0));
     schedule.hasten(path::equals);
   }
@@ -201,11 +200,10 @@ final class PeerState {
       state.usedNanos = this.usedNanos;
     } else if (before != null && !before.equals(setting)) {
       // A failed path stays failed until its probe, since calls would otherwise return to it.
-      state.forget(
-          (path, finding) ->
-              path.isDirect()
-                  && (finding instanceof PathEvidence.Works
-                      || !setting.addresses().contains(path.address())));
+      state.forget((path, finding) ->
+          path.isDirect()
+              && (finding instanceof PathEvidence.Works
+                  || !setting.addresses().contains(path.address())));
       state.schedule.hastenAll(nowNanos);
     }
     state.setting = setting;

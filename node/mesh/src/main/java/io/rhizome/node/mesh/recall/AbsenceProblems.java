@@ -78,9 +78,8 @@ public final class AbsenceProblems {
     for (KnownMember node : absent) {
       node.models().stream()
           .filter(held -> held.state().isServed() && !maySleep(node, held))
-          .forEach(
-              held ->
-                  holders.computeIfAbsent(held.model(), name -> new TreeSet<>()).add(node.name()));
+          .forEach(held ->
+              holders.computeIfAbsent(held.model(), name -> new TreeSet<>()).add(node.name()));
     }
     members.stream()
         .filter(KnownMember::present)

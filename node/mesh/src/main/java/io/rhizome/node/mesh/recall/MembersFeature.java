@@ -57,11 +57,10 @@ public final class MembersFeature implements Feature {
                     SightingServiceGrpc.getRecallMethod(),
                     request,
                     PeerCalls.within(CALL_TIMEOUT)));
-    inquiry.skip(
-        peer -> {
-          String site = links.traffic().siteOf(peer);
-          return links.prices().isLeaf(site) && !site.equals(links.traffic().site());
-        });
+    inquiry.skip(peer -> {
+      String site = links.traffic().siteOf(peer);
+      return links.prices().isLeaf(site) && !site.equals(links.traffic().site());
+    });
     shutdown.add(() -> file.save(sightings.current().values(), runtime.wallMillis()));
   }
 

@@ -72,12 +72,11 @@ final class SightingInquiry {
     var unused =
         call.apply(peer.get(), request(absent))
             .thenAccept(this::adopt)
-            .exceptionally(
-                failure -> {
-                  // The peer may be starting. Another is asked next.
-                  log.debug("{} gave no sightings", peer.get().shortName(), failure);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              // The peer may be starting. Another is asked next.
+              log.debug("{} gave no sightings", peer.get().shortName(), failure);
+              return null;
+            });
   }
 
   private void adopt(SightingList answer) {

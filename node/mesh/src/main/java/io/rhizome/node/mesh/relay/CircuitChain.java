@@ -113,18 +113,17 @@ final class CircuitChain {
                         MeshChannels.RELAY_RULE,
                         relay -> "the next node of a path must be a neighbour")
                     .withOption(MeshChannels.REPEATABLE, true))
-            .whenComplete(
-                (response, error) -> {
-                  if (error != null) {
-                    log.debug(
-                        "no circuit at the next relay {}: {}",
-                        PeerPaths.nameOf(view, next),
-                        error.toString());
-                    part.abort().run();
-                  } else if (dials) {
-                    dial(part.next(), next, response.getTicket());
-                  }
-                });
+            .whenComplete((response, error) -> {
+              if (error != null) {
+                log.debug(
+                    "no circuit at the next relay {}: {}",
+                    PeerPaths.nameOf(view, next),
+                    error.toString());
+                part.abort().run();
+              } else if (dials) {
+                dial(part.next(), next, response.getTicket());
+              }
+            });
     return part.caller();
   }
 

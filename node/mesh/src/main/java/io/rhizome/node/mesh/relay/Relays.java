@@ -155,20 +155,17 @@ public final class Relays implements AutoCloseable {
                 RelayServiceGrpc.getCollectTicketsMethod(),
                 CollectTicketsRequest.getDefaultInstance(),
                 PeerCalls.within(COLLECT_TIME).withOption(MeshChannels.DIRECT_ONLY, true))
-            .whenComplete(
-                (response, error) -> {
-                  collecting.remove(peer);
-                  if (error == null && response.getTicketsCount() > 0) {
-                    response.getTicketsList().stream()
-                        .limit(MAX_TICKETS)
-                        .filter(secret -> secret.size() == RelayTicket.BYTES)
-                        .forEach(
-                            secret ->
-                                blocking.execute(
-                                    () -> answer(server, peer, new RelayTicket(secret))));
-                    blocking.execute(() -> doubtOwnAddress(peer));
-                  }
-                });
+            .whenComplete((response, error) -> {
+              collecting.remove(peer);
+              if (error == null && response.getTicketsCount() > 0) {
+                response.getTicketsList().stream()
+                    .limit(MAX_TICKETS)
+                    .filter(secret -> secret.size() == RelayTicket.BYTES)
+                    .forEach(secret ->
+                        blocking.execute(() -> answer(server, peer, new RelayTicket(secret))));
+                blocking.execute(() -> doubtOwnAddress(peer));
+              }
+            });
   }
 
   private void doubtOwnAddress(NodeId knocker) {
@@ -313,16 +310,15 @@ public final class Relays implements AutoCloseable {
                 DialBackRequest.newBuilder().setAddress(address.toString()).build(),
                 PeerCalls.within(channels.links().to(peer).allow(DIAL_BACK_TIME))
                     .withOption(MeshChannels.DIRECT_ONLY, true))
-            .whenComplete(
-                (response, error) -> {
-                  synchronized (this) {
-                    if (error == null) {
-                      check.onAnswer(loops.runtime().nanos(), response.getReached());
-                    } else {
-                      check.onNoAnswer(loops.runtime().nanos());
-                    }
-                  }
-                });
+            .whenComplete((response, error) -> {
+              synchronized (this) {
+                if (error == null) {
+                  check.onAnswer(loops.runtime().nanos(), response.getReached());
+                } else {
+                  check.onNoAnswer(loops.runtime().nanos());
+                }
+              }
+            });
   }
 
   /** Returns the count of circuits that is nearest to its limit. */

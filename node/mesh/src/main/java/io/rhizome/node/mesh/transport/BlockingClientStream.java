@@ -59,13 +59,12 @@ public final class BlockingClientStream<M, R> implements ClientResponseObserver<
   public R run(Messages<M> messages) throws IOException {
     ClientCallStreamObserver<M> to = call.join();
     try {
-      messages.forEach(
-          message -> {
-            BlockingFlowControl.await(to, done::isDone, nanoClock);
-            if (!done.isDone()) {
-              to.onNext(message);
-            }
-          });
+      messages.forEach(message -> {
+        BlockingFlowControl.await(to, done::isDone, nanoClock);
+        if (!done.isDone()) {
+          to.onNext(message);
+        }
+      });
       if (!done.isDone()) {
         mayBeDone = true;
         to.onCompleted();

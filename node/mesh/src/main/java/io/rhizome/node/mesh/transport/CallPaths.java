@@ -131,9 +131,8 @@ final class CallPaths implements FailoverCall.Paths {
     unansweredSinceNanos = OptionalLong.empty();
     reopenings++;
     return driver.pool().all().stream()
-            .anyMatch(
-                other ->
-                    other.path().equals(unanswered) && other.silentNanos(nowNanos) < waitedNanos)
+            .anyMatch(other ->
+                other.path().equals(unanswered) && other.silentNanos(nowNanos) < waitedNanos)
         && tried.remove(unanswered);
   }
 
@@ -226,14 +225,13 @@ final class CallPaths implements FailoverCall.Paths {
     }
     return taken
         .confirm()
-        .whenComplete(
-            (open, never) -> {
-              if (!open) {
-                synchronized (this) {
-                  tried.remove(taken.path());
-                }
-              }
-            });
+        .whenComplete((open, never) -> {
+          if (!open) {
+            synchronized (this) {
+              tried.remove(taken.path());
+            }
+          }
+        });
   }
 
   @Override

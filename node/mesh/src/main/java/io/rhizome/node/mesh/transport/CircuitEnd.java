@@ -69,11 +69,8 @@ final class CircuitEnd extends ChannelDuplexHandler {
   /** Closes the connection after it has sent what it holds. Thread-safe. */
   void finish() {
     var unused =
-        attached.thenAccept(
-            context ->
-                context
-                    .writeAndFlush(Unpooled.EMPTY_BUFFER)
-                    .addListener(sent -> closeNow(context)));
+        attached.thenAccept(context ->
+            context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(sent -> closeNow(context)));
   }
 
   @Override

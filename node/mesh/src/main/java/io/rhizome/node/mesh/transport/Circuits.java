@@ -143,9 +143,8 @@ public final class Circuits {
     loops
         .current()
         .register(socket)
-        .addListener(
-            registered ->
-                socket.connect(address).addListener(ChannelFutureListener.CLOSE_ON_FAILURE));
+        .addListener(registered ->
+            socket.connect(address).addListener(ChannelFutureListener.CLOSE_ON_FAILURE));
   }
 
   /** Returns the tickets that wait for a node, each once. */

@@ -282,14 +282,13 @@ final class ConnectionPool implements AutoCloseable {
   /** Retires the connections that pass a test, and those that have failed or are idle. */
   void retireIf(long nowNanos, Predicate<PeerConnection> needless) {
     retired.removeIf(connection -> connection.channel().isTerminated());
-    connections.forEach(
-        (key, connection) -> {
-          if (connection.hasFailed(nowNanos)
-              || isIdle(nowNanos, connection, key.lane())
-              || needless.test(connection)) {
-            retire(key, connection);
-          }
-        });
+    connections.forEach((key, connection) -> {
+      if (connection.hasFailed(nowNanos)
+          || isIdle(nowNanos, connection, key.lane())
+          || needless.test(connection)) {
+        retire(key, connection);
+      }
+    });
   }
 
   private boolean isIdle(long nowNanos, PeerConnection connection, Lane lane) {
@@ -326,26 +325,24 @@ final class ConnectionPool implements AutoCloseable {
     retired.stream()
         .filter(connection -> fate.apply(connection) == PathEnds.Fate.ABORT)
         .forEach(connection -> connection.channel().shutdownNow());
-    connections.forEach(
-        (key, connection) -> {
-          switch (fate.apply(connection)) {
-            case KEEP -> {}
-            case FINISH -> retire(key, connection);
-            case ABORT -> {
-              connections.remove(key, connection);
-              connection.channel().shutdownNow();
-            }
-          }
-        });
+    connections.forEach((key, connection) -> {
+      switch (fate.apply(connection)) {
+        case KEEP -> {}
+        case FINISH -> retire(key, connection);
+        case ABORT -> {
+          connections.remove(key, connection);
+          connection.channel().shutdownNow();
+        }
+      }
+    });
   }
 
   /** Implements {@link MeshChannels#silentNanos}. */
   long silentNanos(NodeId peer) {
     long nowNanos = loops.runtime().nanos();
     return connections.entrySet().stream()
-        .filter(
-            entry ->
-                entry.getKey().lane() != Lane.CONTROL && entry.getKey().path().peer().equals(peer))
+        .filter(entry ->
+            entry.getKey().lane() != Lane.CONTROL && entry.getKey().path().peer().equals(peer))
         .mapToLong(entry -> entry.getValue().silentNanos(nowNanos))
         .min()
         .orElse(Long.MAX_VALUE);

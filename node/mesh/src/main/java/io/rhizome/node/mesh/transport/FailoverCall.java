@@ -109,16 +109,15 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
       startOn(first, listener, headers);
     } else {
       var unused =
-          confirmed.thenAccept(
-              open -> {
-                if (cancelled) {
-                  // The history would send the whole request before it cancels it.
-                  paths.onGivenUp();
-                  listener.onClose(Status.CANCELLED, new Metadata());
-                } else {
-                  startOn(open ? first : paths.next(this::onBetterPath), listener, headers);
-                }
-              });
+          confirmed.thenAccept(open -> {
+            if (cancelled) {
+              // The history would send the whole request before it cancels it.
+              paths.onGivenUp();
+              listener.onClose(Status.CANCELLED, new Metadata());
+            } else {
+              startOn(open ? first : paths.next(this::onBetterPath), listener, headers);
+            }
+          });
     }
   }
 
@@ -169,16 +168,15 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
   }
 
   private void apply(Consumer<ClientCall<Q, R>> action) {
-    serial.execute(
-        () -> {
-          if (!committed) {
-            history.add(action);
-          }
-          Attempt attempt = current;
-          if (attempt != null) {
-            action.accept(attempt.call);
-          }
-        });
+    serial.execute(() -> {
+      if (!committed) {
+        history.add(action);
+      }
+      Attempt attempt = current;
+      if (attempt != null) {
+        action.accept(attempt.call);
+      }
+    });
   }
 
   private void commit() {
@@ -240,11 +238,10 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
       Metadata copy = new Metadata();
       copy.merge(headers);
       current = this;
-      context.run(
-          () -> {
-            call.start(this, copy);
-            history.forEach(action -> action.accept(call));
-          });
+      context.run(() -> {
+        call.start(this, copy);
+        history.forEach(action -> action.accept(call));
+      });
     }
 
     void giveUp() {

@@ -127,11 +127,10 @@ final class MeshConnections {
     connection
         .channel
         .closeFuture()
-        .addListener(
-            closed -> {
-              open.remove(key, connection);
-              endHandshake(connection);
-            });
+        .addListener(closed -> {
+          open.remove(key, connection);
+          endHandshake(connection);
+        });
   }
 
   /** Hands connections that begin with a ticket to these circuits. */

@@ -237,15 +237,14 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
 
   /** Returns the channel whose calls take the best path to a peer that they may use. */
   ManagedChannel channel(NodeId peer, Lane lane) {
-    return new MultipathChannel(
-        options ->
-            new CallPaths(
-                this,
-                peer,
-                lane,
-                options,
-                new AttemptPath(),
-                options.getOption(MeshChannels.RELAY_RULE)));
+    return new MultipathChannel(options ->
+        new CallPaths(
+            this,
+            peer,
+            lane,
+            options,
+            new AttemptPath(),
+            options.getOption(MeshChannels.RELAY_RULE)));
   }
 
   private synchronized void reviewWithin(long delayNanos) {

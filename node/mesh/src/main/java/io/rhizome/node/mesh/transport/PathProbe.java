@@ -46,15 +46,14 @@ public final class PathProbe {
                 OpenCircuitRequest.getDefaultInstance(),
                 options);
     var unused =
-        call.whenComplete(
-            (answer, failure) -> {
-              Status status = failure == null ? Status.OK : Status.fromThrowable(failure);
-              result.accept(
-                  switch (status.getCode()) {
-                    case UNAVAILABLE, UNKNOWN, INTERNAL, CANCELLED, DEADLINE_EXCEEDED ->
-                        PathFault.of(status);
-                    default -> null;
-                  });
-            });
+        call.whenComplete((answer, failure) -> {
+          Status status = failure == null ? Status.OK : Status.fromThrowable(failure);
+          result.accept(
+              switch (status.getCode()) {
+                case UNAVAILABLE, UNKNOWN, INTERNAL, CANCELLED, DEADLINE_EXCEEDED ->
+                    PathFault.of(status);
+                default -> null;
+              });
+        });
   }
 }

@@ -90,18 +90,16 @@ public final class PeerCalls {
     CallOptions restricted =
         rule == null ? options : options.withOption(MeshChannels.RELAY_RULE, rule);
     CompletableFuture<R> response = new CompletableFuture<>();
-    Context.ROOT.run(
-        () -> {
-          ClientCall<Q, R> call = channel.newCall(method, restricted);
-          ClientCalls.asyncUnaryCall(call, request, new Completing<>(response));
-          var unused =
-              response.whenComplete(
-                  (value, error) -> {
-                    if (response.isCancelled()) {
-                      call.cancel("cancelled by the caller", null);
-                    }
-                  });
-        });
+    Context.ROOT.run(() -> {
+      ClientCall<Q, R> call = channel.newCall(method, restricted);
+      ClientCalls.asyncUnaryCall(call, request, new Completing<>(response));
+      var unused =
+          response.whenComplete((value, error) -> {
+            if (response.isCancelled()) {
+              call.cancel("cancelled by the caller", null);
+            }
+          });
+    });
     return response;
   }
 
@@ -113,18 +111,17 @@ public final class PeerCalls {
       CompletableFuture<R> call, Decoder<R, T> decoder, UnaryOperator<Throwable> failure) {
     CompletableFuture<T> result = new CompletableFuture<>();
     var unused =
-        call.whenComplete(
-            (response, error) -> {
-              if (error != null) {
-                result.completeExceptionally(failure.apply(error));
-                return;
-              }
-              try {
-                result.complete(decoder.decode(response));
-              } catch (Exception e) {
-                result.completeExceptionally(e);
-              }
-            });
+        call.whenComplete((response, error) -> {
+          if (error != null) {
+            result.completeExceptionally(failure.apply(error));
+            return;
+          }
+          try {
+            result.complete(decoder.decode(response));
+          } catch (Exception e) {
+            result.completeExceptionally(e);
+          }
+        });
     var unusedToo = result.whenComplete((value, error) -> call.cancel(false));
     return result;
   }

@@ -234,12 +234,11 @@ final class PeerConnection implements PathWatch {
     schedule(() -> ConnectionTimeouts.ping(open), 0);
     schedule(
         () -> answered.complete(false), METERED_PING_TIME.toNanos() + 2 * link.get().rttNanos());
-    return answered.whenComplete(
-        (alive, never) -> {
-          if (!alive) {
-            forgotten = true;
-          }
-        });
+    return answered.whenComplete((alive, never) -> {
+      if (!alive) {
+        forgotten = true;
+      }
+    });
   }
 
   /** True if it was forgotten, or could not connect. gRPC would back off for up to two minutes. */

@@ -51,11 +51,10 @@ class ConnectionLimitTest {
   private SocketAddress listen(Duration silence) throws IOException {
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-            .channelFactory(
-                () ->
-                    observed(
-                        new ConnectionLimit(2, Duration.ofSeconds(1), loops)
-                            .onGrpc(loops.newServerChannel(), silence)))
+            .channelFactory(() ->
+                observed(
+                    new ConnectionLimit(2, Duration.ofSeconds(1), loops)
+                        .onGrpc(loops.newServerChannel(), silence)))
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .addService(health.getHealthService())

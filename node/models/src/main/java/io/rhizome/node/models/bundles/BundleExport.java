@@ -203,18 +203,16 @@ final class BundleExport {
       away.stream()
           .filter(member -> member.lastSeenMillis() < revoked.stampMillis())
           .flatMap(member -> member.models().stream())
-          .filter(
-              held ->
-                  !EngineResidency.isEngineModel(held)
-                      && !items.containsKey(Digest.parse(held.manifest()))
-                      && !trust.counts(signer, Digest.parse(held.manifest())))
+          .filter(held ->
+              !EngineResidency.isEngineModel(held)
+                  && !items.containsKey(Digest.parse(held.manifest()))
+                  && !trust.counts(signer, Digest.parse(held.manifest())))
           .map(held -> held.model() + ":" + held.version())
           .distinct()
-          .forEach(
-              model ->
-                  warnings.add(
-                      "if the revoked operator %1$s signed the site's %2$s, the site will not load it again; to keep it, run `rhizome model sign %2$s --signed-by %1$s` and write the bundle again"
-                          .formatted(body.name(), model)));
+          .forEach(model ->
+              warnings.add(
+                  "if the revoked operator %1$s signed the site's %2$s, the site will not load it again; to keep it, run `rhizome model sign %2$s --signed-by %1$s` and write the bundle again"
+                      .formatted(body.name(), model)));
     }
   }
 
@@ -267,11 +265,10 @@ final class BundleExport {
       Item item = add(manifest, allowed);
       new VersionDocuments(policy)
           .whyUnused(item.model(), item.version())
-          .ifPresent(
-              why ->
-                  warnings.add(
-                      "while it is cut off, the site will store %s and not use it: %s"
-                          .formatted(item.name(), why)));
+          .ifPresent(why ->
+              warnings.add(
+                  "while it is cut off, the site will store %s and not use it: %s"
+                      .formatted(item.name(), why)));
     }
   }
 

@@ -107,10 +107,9 @@ final class BundleOpener {
   private BundleSecrets secretsOf(BundleHeader header) throws BundleException {
     byte[] plain =
         unseal(header.getEnvelope(), header.getSite())
-            .orElseThrow(
-                () ->
-                    new BundleException(
-                        "the bundle was written before this node had its key; import it at another node of the site, or write a new one"));
+            .orElseThrow(() ->
+                new BundleException(
+                    "the bundle was written before this node had its key; import it at another node of the site, or write a new one"));
     try {
       return BundleSecrets.parseFrom(plain);
     } catch (InvalidProtocolBufferException e) {

@@ -82,14 +82,13 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
     try {
       newExport
           .apply(request, ended)
-          .send(
-              message -> {
-                BlockingFlowControl.await(call, ended, nanoClock);
-                if (ended.getAsBoolean()) {
-                  throw new IOException("the node is stopping, or the call has ended");
-                }
-                call.onNext(message);
-              });
+          .send(message -> {
+            BlockingFlowControl.await(call, ended, nanoClock);
+            if (ended.getAsBoolean()) {
+              throw new IOException("the node is stopping, or the call has ended");
+            }
+            call.onNext(message);
+          });
       call.onCompleted();
     } catch (BundleException | ModelException | IOException e) {
       call.onError(toStatus(e));

@@ -103,12 +103,11 @@ record Ledger(BundleLedger stored) {
   Ledger withLoads(List<BundleLedger.Load> more) {
     Map<String, BundleLedger.Load> byModel = new LinkedHashMap<>();
     Stream.concat(stored.getLoadsList().stream(), more.stream())
-        .forEach(
-            load ->
-                byModel.merge(
-                    load.getModel(),
-                    load,
-                    (one, other) -> one.getVersion() > other.getVersion() ? one : other));
+        .forEach(load ->
+            byModel.merge(
+                load.getModel(),
+                load,
+                (one, other) -> one.getVersion() > other.getVersion() ? one : other));
     return withOnly(append(List.copyOf(byModel.values()), List.of(), BundleHead.MAX_ITEMS));
   }
 

@@ -160,16 +160,15 @@ public final class ConflictsFeature implements Feature {
       CompletableFuture<?> result =
           models
               .replaceOverruled(held.model(), held.version())
-              .whenComplete(
-                  (done, error) -> {
-                    if (error != null) {
-                      log.warn(
-                          "cannot replace version {} of {}: {}",
-                          held.version(),
-                          held.model(),
-                          error.getMessage());
-                    }
-                  });
+              .whenComplete((done, error) -> {
+                if (error != null) {
+                  log.warn(
+                      "cannot replace version {} of {}: {}",
+                      held.version(),
+                      held.model(),
+                      error.getMessage());
+                }
+              });
       attempts.put(held.manifest(), new Attempt(result, round));
     }
 

@@ -135,10 +135,9 @@ public final class DecisionExchange {
     partners.stream()
         .filter(partner -> !isAtOwnSite(partner))
         .limit(1)
-        .forEach(
-            partner ->
-                compareNames(
-                    nowNanos, partner, seen.stream().filter(name -> !followed.contains(name))));
+        .forEach(partner ->
+            compareNames(
+                nowNanos, partner, seen.stream().filter(name -> !followed.contains(name))));
   }
 
   private void compareNames(long nowNanos, NodeId peer, Stream<String> names) {

@@ -97,10 +97,9 @@ public final class DecisionRegister {
           entries.keySet().stream().collect(Collectors.groupingBy(group, Collectors.counting()));
       entries
           .keySet()
-          .removeIf(
-              key ->
-                  !held.contains(key.model())
-                      || aspects.getOrDefault(group.apply(key), 0L) > MAX_ASPECTS);
+          .removeIf(key ->
+              !held.contains(key.model())
+                  || aspects.getOrDefault(group.apply(key), 0L) > MAX_ASPECTS);
     }
   }
 }

@@ -281,12 +281,10 @@ public final class FileFetch {
   private <T> void follow(Call step, CompletableFuture<T> call, Function<T, Event> onResult) {
     calls.put(step.number(), call);
     var unused =
-        call.whenComplete(
-            (result, failure) -> {
-              Event event =
-                  failure == null ? onResult.apply(result) : now -> fail(now, step, failure);
-              events.add(now -> calls.remove(step.number()) == null ? List.of() : event.apply(now));
-            });
+        call.whenComplete((result, failure) -> {
+          Event event = failure == null ? onResult.apply(result) : now -> fail(now, step, failure);
+          events.add(now -> calls.remove(step.number()) == null ? List.of() : event.apply(now));
+        });
   }
 
   private void tell(Tell tell) {
@@ -414,10 +412,9 @@ public final class FileFetch {
 
     @Override
     public void onFailure(IOException failure) {
-      events.add(
-          now -> {
-            throw failure;
-          });
+      events.add(now -> {
+        throw failure;
+      });
     }
   }
 }

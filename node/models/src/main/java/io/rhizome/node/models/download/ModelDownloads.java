@@ -108,15 +108,14 @@ public final class ModelDownloads implements AutoCloseable {
     var unused =
         operations
             .submit(what, () -> last.run(requireStored(stored)))
-            .whenComplete(
-                (value, failure) -> {
-                  if (failure != null && lacksFile(failure)) {
-                    // The store has set a damaged file aside. Peers may have an intact copy.
-                    download.run();
-                  } else {
-                    settle(result, value, failure);
-                  }
-                });
+            .whenComplete((value, failure) -> {
+              if (failure != null && lacksFile(failure)) {
+                // The store has set a damaged file aside. Peers may have an intact copy.
+                download.run();
+              } else {
+                settle(result, value, failure);
+              }
+            });
     return result;
   }
 
@@ -159,23 +158,21 @@ public final class ModelDownloads implements AutoCloseable {
     CompletableFuture<SignedManifest> fetched =
         threads.submitInterruptible(what, () -> fetch(operation, progress));
     var unused =
-        operation.result.whenComplete(
-            (value, failure) -> {
-              pending.remove(operation);
-              fetched.cancel(true);
-            });
+        operation.result.whenComplete((value, failure) -> {
+          pending.remove(operation);
+          fetched.cancel(true);
+        });
     var unusedToo =
-        fetched.whenComplete(
-            (manifest, failure) -> {
-              if (failure != null) {
-                operation.result.completeExceptionally(failure);
-                return;
-              }
-              var unusedAsWell =
-                  operations
-                      .submit(what, () -> finish(operation, manifest, last))
-                      .whenComplete((value, error) -> settle(operation.result, value, error));
-            });
+        fetched.whenComplete((manifest, failure) -> {
+          if (failure != null) {
+            operation.result.completeExceptionally(failure);
+            return;
+          }
+          var unusedAsWell =
+              operations
+                  .submit(what, () -> finish(operation, manifest, last))
+                  .whenComplete((value, error) -> settle(operation.result, value, error));
+        });
   }
 
   private SignedManifest fetch(Pending<?> operation, Consumer<LoadProgress> progress)

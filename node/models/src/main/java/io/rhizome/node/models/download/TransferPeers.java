@@ -110,11 +110,9 @@ public final class TransferPeers {
         .filter(
             peer -> advertises(peer, manifest.id()) || (!here.isEmpty() && site(peer).equals(here)))
         .sorted(Comparator.comparingLong(TransferPeers::distance))
-        .flatMap(
-            peer ->
-                Stream.concat(
-                    relays.apply(peer.id(), manifest.manifest().name()).stream(),
-                    Stream.of(peer.id())))
+        .flatMap(peer ->
+            Stream.concat(
+                relays.apply(peer.id(), manifest.manifest().name()).stream(), Stream.of(peer.id())))
         .distinct()
         .flatMap(node -> describe(node, manifest, file).stream())
         .toList();

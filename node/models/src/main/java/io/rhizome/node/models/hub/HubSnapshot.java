@@ -170,9 +170,8 @@ public record HubSnapshot(
     List<HubFile> safe = matching(SAFE_WEIGHTS);
     Stream<HubFile> pickled =
         matching(PICKLED_WEIGHTS).stream()
-            .filter(
-                file ->
-                    safe.stream().noneMatch(other -> other.sibling("").equals(file.sibling(""))));
+            .filter(file ->
+                safe.stream().noneMatch(other -> other.sibling("").equals(file.sibling(""))));
     return Stream.concat(safe.stream(), pickled).toList();
   }
 

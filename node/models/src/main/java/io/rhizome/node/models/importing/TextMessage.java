@@ -107,18 +107,17 @@ final class TextMessage {
   /** Returns the fields that nobody has read, such as {@code input.format}. */
   List<String> unusedFields() {
     Set<String> unused = new LinkedHashSet<>();
-    fields.forEach(
-        (field, values) -> {
-          if (!used.contains(field)) {
-            unused.add(field);
-            return;
-          }
-          for (Object value : values) {
-            if (value instanceof TextMessage inner) {
-              inner.unusedFields().forEach(name -> unused.add(field + "." + name));
-            }
-          }
-        });
+    fields.forEach((field, values) -> {
+      if (!used.contains(field)) {
+        unused.add(field);
+        return;
+      }
+      for (Object value : values) {
+        if (value instanceof TextMessage inner) {
+          inner.unusedFields().forEach(name -> unused.add(field + "." + name));
+        }
+      }
+    });
     return List.copyOf(unused);
   }
 

@@ -110,17 +110,15 @@ public final class StoreSpace {
   /** The problem {@code store-full}, if the store cannot make room. Thread-safe. */
   public Optional<Problem> problem() {
     return recentRefusal()
-        .or(
-            () ->
-                Optional.of("it holds as many versions as it can")
-                    .filter(full -> inventory.freeSlots() <= 0 && available().slots() <= 0))
-        .map(
-            why ->
-                ProblemKind.STORE_FULL.ofThisNode(
-                    "the model store cannot make room: " + why,
-                    "unload the versions that you no longer need, and run `rhizome model gc --old-versions --on "
-                        + Problem.THIS_NODE
-                        + "`"));
+        .or(() ->
+            Optional.of("it holds as many versions as it can")
+                .filter(full -> inventory.freeSlots() <= 0 && available().slots() <= 0))
+        .map(why ->
+            ProblemKind.STORE_FULL.ofThisNode(
+                "the model store cannot make room: " + why,
+                "unload the versions that you no longer need, and run `rhizome model gc --old-versions --on "
+                    + Problem.THIS_NODE
+                    + "`"));
   }
 
   /** The reason why the store refused a model recently, unless that model would fit by now. */

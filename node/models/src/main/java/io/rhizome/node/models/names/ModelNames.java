@@ -261,12 +261,11 @@ public final class ModelNames {
   /** The names of a model that do not follow its rollout, each with its versions. */
   public SortedMap<String, Set<Long>> namesOutside(String model, VersionSplit split) {
     SortedMap<String, Set<Long>> outside = new TreeMap<>();
-    names.forEach(
-        (asked, name) -> {
-          if (name.model().equals(model) && !name.follows(split)) {
-            outside.put(asked, name.versions());
-          }
-        });
+    names.forEach((asked, name) -> {
+      if (name.model().equals(model) && !name.follows(split)) {
+        outside.put(asked, name.versions());
+      }
+    });
     return outside;
   }
 

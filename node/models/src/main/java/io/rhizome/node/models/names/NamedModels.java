@@ -45,11 +45,10 @@ public final class NamedModels {
         (model, one) ->
             models
                 .load(model, one, device, progress)
-                .thenApply(
-                    loaded -> {
-                      models.acts().onLoaded(model, loaded.manifest().version());
-                      return loaded;
-                    })
+                .thenApply(loaded -> {
+                  models.acts().onLoaded(model, loaded.manifest().version());
+                  return loaded;
+                })
                 .exceptionallyCompose(
                     error -> CompletableFuture.failedFuture(awayOr(error, model, one))),
         (first, last) -> last);
@@ -83,11 +82,10 @@ public final class NamedModels {
                     ? models.acts().onReplacingVectors(model, one)
                     : models.acts().onUnloading(model, Set.of(one), NameVersions.Reach.ALL_NODES),
             Boolean::logicalOr)
-        .thenCompose(
-            moved ->
-                moved && names.operands(name, version).stream().noneMatch(this::isHere)
-                    ? CompletableFuture.completedFuture(0)
-                    : unload(name, version));
+        .thenCompose(moved ->
+            moved && names.operands(name, version).stream().noneMatch(this::isHere)
+                ? CompletableFuture.completedFuture(0)
+                : unload(name, version));
   }
 
   /** {@linkplain Models#pin Pins} or unpins the local versions that the name stands for. */
@@ -140,9 +138,8 @@ public final class NamedModels {
 
   private boolean isHere(Target target) {
     return models.resident().stream()
-        .anyMatch(
-            held ->
-                held.model().equals(target.model())
-                    && (target.version() == 0 || held.version() == target.version()));
+        .anyMatch(held ->
+            held.model().equals(target.model())
+                && (target.version() == 0 || held.version() == target.version()));
   }
 }

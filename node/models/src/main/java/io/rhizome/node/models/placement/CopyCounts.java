@@ -157,31 +157,28 @@ final class CopyCounts {
   private Optional<Count> count(String model, PlacementRule rule, MembershipView members) {
     Holders held = holders.apply(model);
     return rule.versions().groups().stream()
-        .flatMap(
-            group ->
-                held.available(group.isEmpty() ? held.versions() : Set.copyOf(group)).stream()
-                    .limit(1))
+        .flatMap(group ->
+            held.available(group.isEmpty() ? held.versions() : Set.copyOf(group)).stream().limit(1))
         .filter(version -> !rule.protects() || held.serving().containsKey(version))
-        .map(
-            version -> {
-              int ready = allowed(rule, members, held.byVersion().getOrDefault(version, List.of()));
-              int served = allowed(rule, members, held.serving().getOrDefault(version, List.of()));
-              if (rule.hasSiteQuotas()) {
-                SiteCopies sites =
-                    SiteCopies.of(
-                        rule,
-                        allowedNodes(rule, members),
-                        Set.copyOf(held.byVersion().getOrDefault(version, List.of())));
-                return new Count(
-                    model, ready, sites.wanted(), served - ready, false, sites.shortSites());
-              }
-              boolean lacksStandby = rule.protects() && served < 2 && hasTwoNodes(rule, members);
-              // A protected copy that was evicted for memory is not missing.
-              int wanted =
-                  Math.max(rule.minimum(), rule.protects() && (ready > 0 || served == 0) ? 1 : 0);
-              return new Count(
-                  model, ready, wanted, served - ready, lacksStandby && ready >= wanted, List.of());
-            })
+        .map(version -> {
+          int ready = allowed(rule, members, held.byVersion().getOrDefault(version, List.of()));
+          int served = allowed(rule, members, held.serving().getOrDefault(version, List.of()));
+          if (rule.hasSiteQuotas()) {
+            SiteCopies sites =
+                SiteCopies.of(
+                    rule,
+                    allowedNodes(rule, members),
+                    Set.copyOf(held.byVersion().getOrDefault(version, List.of())));
+            return new Count(
+                model, ready, sites.wanted(), served - ready, false, sites.shortSites());
+          }
+          boolean lacksStandby = rule.protects() && served < 2 && hasTwoNodes(rule, members);
+          // A protected copy that was evicted for memory is not missing.
+          int wanted =
+              Math.max(rule.minimum(), rule.protects() && (ready > 0 || served == 0) ? 1 : 0);
+          return new Count(
+              model, ready, wanted, served - ready, lacksStandby && ready >= wanted, List.of());
+        })
         .min(
             Comparator.comparing((Count count) -> !count.isShort()).thenComparingInt(Count::ready));
   }
@@ -209,9 +206,8 @@ final class CopyCounts {
     return members.members().values().stream()
         .filter(member -> member.status().usable() && policy.obstacleToCount(rule, member) == null)
         .filter(member -> !far.isUnfollowed(member.id()))
-        .filter(
-            member ->
-                Collections.disjoint(policy.labels(member).keySet(), Set.of("paused", "drained")))
+        .filter(member ->
+            Collections.disjoint(policy.labels(member).keySet(), Set.of("paused", "drained")))
         .collect(Collectors.toMap(Member::id, policy::labels));
   }
 
@@ -246,14 +242,12 @@ final class CopyCounts {
 
   /** Rows are never replaced, because a scrape meanwhile could find one twice, and fail. */
   private void updateGauges() {
-    gauges.forEach(
-        (gauge, value) ->
-            gauge.register(
-                shown.keySet().stream()
-                    .<MultiGauge.Row<?>>map(
-                        model ->
-                            MultiGauge.Row.of(Tags.of("model", model), () -> read(model, value)))
-                    .toList()));
+    gauges.forEach((gauge, value) ->
+        gauge.register(
+            shown.keySet().stream()
+                .<MultiGauge.Row<?>>map(
+                    model -> MultiGauge.Row.of(Tags.of("model", model), () -> read(model, value)))
+                .toList()));
   }
 
   private int read(String model, ToIntFunction<Count> value) {

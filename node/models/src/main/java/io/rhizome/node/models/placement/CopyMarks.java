@@ -122,10 +122,8 @@ final class CopyMarks {
   /** Tolerates a failed write, since unloads must work on a full disk. */
   private void save() {
     StringBuilder text = new StringBuilder();
-    marks.forEach(
-        (mark, keys) ->
-            keys.forEach(
-                key -> text.append(mark + " " + key.model() + " " + key.version() + "\n")));
+    marks.forEach((mark, keys) ->
+        keys.forEach(key -> text.append(mark + " " + key.model() + " " + key.version() + "\n")));
     file.writeEventually(text.toString());
   }
 }

@@ -114,9 +114,8 @@ final class CopyWithdrawal {
     return findUnused(model, leading, reach)
         .thenCompose(
             unused -> moveName(model, unused).thenCompose(moved -> tellPeers(model, unused, reach)))
-        .thenCompose(
-            ended ->
-                models.acts().onUnloading(model, Set.of(version), NameVersions.Reach.THIS_NODE))
+        .thenCompose(ended ->
+            models.acts().onUnloading(model, Set.of(version), NameVersions.Reach.THIS_NODE))
         .thenComposeAsync(
             moved -> {
               marks.reconcile(models);
@@ -184,12 +183,11 @@ final class CopyWithdrawal {
       var unused =
           withdraw(key.model(), List.of(key), new Reach(keepsInUse, deleteFiles, List.of()))
               .thenCompose(ended -> withdrawOwn(request(key.model(), ended, deleteFiles)))
-              .whenComplete(
-                  (done, error) -> {
-                    if (error != null) {
-                      log.debug("{} is not withdrawn yet", key, error);
-                    }
-                  });
+              .whenComplete((done, error) -> {
+                if (error != null) {
+                  log.debug("{} is not withdrawn yet", key, error);
+                }
+              });
     }
   }
 
@@ -220,15 +218,14 @@ final class CopyWithdrawal {
     List<Member> holders =
         usablePeers().filter(peer -> !keys.isEmpty() && advertises(peer, model)).toList();
     return answers(holders.stream().map(peer -> peers.reportOf(peer.id())).toList())
-        .thenApply(
-            reports -> {
-              List<VersionKey> unused = new ArrayList<>(keys);
-              reports.stream()
-                  .flatMap(report -> report.replicas().stream())
-                  .filter(reach.keepsInUse())
-                  .forEach(copy -> unused.remove(copy.key()));
-              return unused;
-            });
+        .thenApply(reports -> {
+          List<VersionKey> unused = new ArrayList<>(keys);
+          reports.stream()
+              .flatMap(report -> report.replicas().stream())
+              .filter(reach.keepsInUse())
+              .forEach(copy -> unused.remove(copy.key()));
+          return unused;
+        });
   }
 
   /** Tells every peer, because any of them may be about to fetch a copy. */
@@ -251,12 +248,10 @@ final class CopyWithdrawal {
                       .toList(),
                   calls.keySet());
               return keys.stream()
-                  .filter(
-                      key ->
-                          !reach.deleteFiles()
-                              || answers.stream()
-                                  .noneMatch(
-                                      answer -> answer.getHeldList().contains(key.version())))
+                  .filter(key ->
+                      !reach.deleteFiles()
+                          || answers.stream()
+                              .noneMatch(answer -> answer.getHeldList().contains(key.version())))
                   .toList();
             },
             blocking);
@@ -303,38 +298,34 @@ final class CopyWithdrawal {
     for (VersionKey key : keys) {
       done = done.thenCompose(before -> release(key, request.getDeleteFiles()));
     }
-    return done.thenApply(
-        all ->
-            WithdrawCopiesResponse.newBuilder()
-                .addAllHeld(held(model, 0).stream().map(Residency::version).toList())
-                .build());
+    return done.thenApply(all ->
+        WithdrawCopiesResponse.newBuilder()
+            .addAllHeld(held(model, 0).stream().map(Residency::version).toList())
+            .build());
   }
 
   private CompletableFuture<?> release(VersionKey key, boolean deleteFiles) {
     return models
         .release(key.model(), key.version(), false)
-        .thenCompose(
-            released ->
-                deleteFiles && marks.has(Mark.SPARE, key)
-                    ? models.remove(key.model(), key.version())
-                    : CompletableFuture.completedFuture(0))
-        .exceptionally(
-            error -> {
-              // Most nodes do not have the version.
-              log.debug("{} is not withdrawn: {}", key, error.getMessage());
-              return 0;
-            });
+        .thenCompose(released ->
+            deleteFiles && marks.has(Mark.SPARE, key)
+                ? models.remove(key.model(), key.version())
+                : CompletableFuture.completedFuture(0))
+        .exceptionally(error -> {
+          // Most nodes do not have the version.
+          log.debug("{} is not withdrawn: {}", key, error.getMessage());
+          return 0;
+        });
   }
 
   /** Collects the answers of peers. A peer that fails counts as lost. */
   private static <T> CompletableFuture<List<T>> answers(List<CompletableFuture<T>> calls) {
     return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
-        .handle(
-            (all, error) ->
-                calls.stream()
-                    .filter(call -> !call.isCompletedExceptionally())
-                    .map(CompletableFuture::join)
-                    .toList());
+        .handle((all, error) ->
+            calls.stream()
+                .filter(call -> !call.isCompletedExceptionally())
+                .map(CompletableFuture::join)
+                .toList());
   }
 
   private Stream<Member> usablePeers() {

@@ -94,12 +94,11 @@ final class DemandMeter {
 
     Map<VersionKey, Double> seconds = new HashMap<>();
     Map<VersionKey, Double> answered = new HashMap<>();
-    serving.forEachVersion(
-        (key, now) -> {
-          Totals before = Objects.requireNonNullElse(totals.put(key, now), now);
-          seconds.put(key, (now.nanos() - before.nanos()) / 1e9);
-          answered.put(key, (double) (now.runs() - before.runs()));
-        });
+    serving.forEachVersion((key, now) -> {
+      Totals before = Objects.requireNonNullElse(totals.put(key, now), now);
+      seconds.put(key, (now.nanos() - before.nanos()) / 1e9);
+      answered.put(key, (double) (now.runs() - before.runs()));
+    });
     busySeconds.update(nowNanos, seconds);
     runs.update(nowNanos, answered);
   }

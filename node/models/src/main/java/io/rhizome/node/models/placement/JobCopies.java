@@ -71,10 +71,9 @@ public final class JobCopies {
     Optional<Obstacle> obstacle =
         policy
             .rule(key.model())
-            .flatMap(
-                rule ->
-                    PlacementPlanner.obstacleToFollowJob(
-                        nodes, view, rule.placedBy(null), self, key, known));
+            .flatMap(rule ->
+                PlacementPlanner.obstacleToFollowJob(
+                    nodes, view, rule.placedBy(null), self, key, known));
     return new Prospect(
         report.replicas().stream()
             .filter(copy -> copy.key().equals(key) && copy.state().hasFiles())

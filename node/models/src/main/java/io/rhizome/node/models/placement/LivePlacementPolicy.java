@@ -233,10 +233,9 @@ public final class LivePlacementPolicy implements PlacementPolicy, Failover {
     MembershipView members = view.membership();
     return members
         .member(members.self())
-        .map(
-            self ->
-                enforced.loadRules(
-                    model, PlacementNode.labels(self.state().labels(), view.place(self))))
+        .map(self ->
+            enforced.loadRules(
+                model, PlacementNode.labels(self.state().labels(), view.place(self))))
         .orElse(LoadRules.NONE);
   }
 }

@@ -93,12 +93,11 @@ final class OldVersions {
     NodeId self = membership.get().self();
     Set<Long> servedElsewhere = new HashSet<>();
     held.serving()
-        .forEach(
-            (version, nodes) -> {
-              if (!nodes.equals(List.of(self))) {
-                servedElsewhere.add(version);
-              }
-            });
+        .forEach((version, nodes) -> {
+          if (!nodes.equals(List.of(self))) {
+            servedElsewhere.add(version);
+          }
+        });
     NameVersions versions = policy.versions();
     Set<Long> current =
         new HashSet<>(

@@ -110,21 +110,20 @@ final class PlacementDocuments implements PlacementPolicy {
     selectors.put("", labels -> true);
     List<Document> documents = new ArrayList<>();
     List<String> problems = new ArrayList<>();
-    bodies.forEach(
-        (name, body) -> {
-          try {
-            PlacementSpec spec = PlacementSpec.of(json(body));
-            documents.add(
-                new Document(
-                    name,
-                    spec,
-                    Glob.compile(spec.model()),
-                    selectors.computeIfAbsent(
-                        spec.nodes(), text -> LabelExpression.parse(text)::matches)));
-          } catch (IllegalArgumentException e) {
-            problems.add("Placement/" + name + " is ignored: " + e.getMessage());
-          }
-        });
+    bodies.forEach((name, body) -> {
+      try {
+        PlacementSpec spec = PlacementSpec.of(json(body));
+        documents.add(
+            new Document(
+                name,
+                spec,
+                Glob.compile(spec.model()),
+                selectors.computeIfAbsent(
+                    spec.nodes(), text -> LabelExpression.parse(text)::matches)));
+      } catch (IllegalArgumentException e) {
+        problems.add("Placement/" + name + " is ignored: " + e.getMessage());
+      }
+    });
     return new PlacementDocuments(
         documents,
         problems,
@@ -210,11 +209,10 @@ final class PlacementDocuments implements PlacementPolicy {
       document
           .spec()
           .overrides()
-          .forEach(
-              scope ->
-                  quotas.add(
-                      new Quota(document.nodes().and(scope::covers), scope.min(), scope.max())
-                          .withPerSite(perSite)));
+          .forEach(scope ->
+              quotas.add(
+                  new Quota(document.nodes().and(scope::covers), scope.min(), scope.max())
+                      .withPerSite(perSite)));
     }
     List<String> names =
         applying.stream()
@@ -231,16 +229,15 @@ final class PlacementDocuments implements PlacementPolicy {
     return applying.stream()
         .map(Document::nodes)
         .reduce(Predicate::or)
-        .map(
-            nodes ->
-                new PlacementRule(
-                    nodes,
-                    quotas,
-                    limits,
-                    labels -> kind(device(scopes(applying, labels))),
-                    versions.of(model, names),
-                    applying.get(0).protects(),
-                    placers.find(applying, model)));
+        .map(nodes ->
+            new PlacementRule(
+                nodes,
+                quotas,
+                limits,
+                labels -> kind(device(scopes(applying, labels))),
+                versions.of(model, names),
+                applying.get(0).protects(),
+                placers.find(applying, model)));
   }
 
   /**

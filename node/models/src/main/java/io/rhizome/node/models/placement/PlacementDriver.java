@@ -102,20 +102,16 @@ public final class PlacementDriver implements AutoCloseable {
             ? onReport(self, call.shards(), call.report(), ReportTerm.ROUND)
             : peers.report(self, call);
     var unused =
-        answer.whenComplete(
-            (reply, error) ->
-                thread.execute(
-                    () -> {
-                      if (error == null) {
-                        agent.onAnswer(runtime.nanos(), call, reply);
-                      } else {
-                        log.debug(
-                            "owner {} does not answer: {}",
-                            call.owner().shortName(),
-                            error.toString());
-                        agent.onFailure(call);
-                      }
-                    }));
+        answer.whenComplete((reply, error) ->
+            thread.execute(() -> {
+              if (error == null) {
+                agent.onAnswer(runtime.nanos(), call, reply);
+              } else {
+                log.debug(
+                    "owner {} does not answer: {}", call.owner().shortName(), error.toString());
+                agent.onFailure(call);
+              }
+            }));
   }
 
   /** Answers a report. Fails if this node does not plan, so that the next node takes over. */
@@ -127,25 +123,23 @@ public final class PlacementDriver implements AutoCloseable {
           new IllegalStateException("this node plans for no other leaf"));
     }
     return thread.isRunning() && policy.isEnforcing()
-        ? thread.submit(
-            () -> {
-              if (!from.equals(view.membership().self())) {
-                thread.onEvent();
-              }
-              return owner.onReport(runtime.nanos(), from, shards, report, term);
-            })
+        ? thread.submit(() -> {
+          if (!from.equals(view.membership().self())) {
+            thread.onEvent();
+          }
+          return owner.onReport(runtime.nanos(), from, shards, report, term);
+        })
         : CompletableFuture.failedFuture(
             new IllegalStateException("this node enforces no Placement"));
   }
 
   /** Lets the next round report to an owner that asks for it. */
   CompletableFuture<?> onReportWanted(NodeId owner) {
-    return thread.submit(
-        () -> {
-          agent.onReportWanted(owner);
-          thread.onEvent();
-          return owner;
-        });
+    return thread.submit(() -> {
+      agent.onReportWanted(owner);
+      thread.onEvent();
+      return owner;
+    });
   }
 
   /** The report of this node for all models. */

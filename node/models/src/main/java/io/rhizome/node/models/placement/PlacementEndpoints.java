@@ -14,11 +14,9 @@ public final class PlacementEndpoints {
   public static void add(AdminRoutes routes, PlacementServiceGrpc.AsyncService service) {
     routes.adminGet(
         "placement",
-        routes.observe(
-            query ->
-                CompletableFuture.completedFuture(GetPlacementRequest.getDefaultInstance())
-                    .thenComposeAsync(
-                        request -> routes.call(service::getPlacement, request),
-                        routes.blocking())));
+        routes.observe(query ->
+            CompletableFuture.completedFuture(GetPlacementRequest.getDefaultInstance())
+                .thenComposeAsync(
+                    request -> routes.call(service::getPlacement, request), routes.blocking())));
   }
 }

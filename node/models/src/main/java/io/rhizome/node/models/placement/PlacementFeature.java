@@ -111,12 +111,11 @@ public final class PlacementFeature implements Feature {
     models.setByHand(withdrawal.byHand(members.far()::findAll));
     OldVersions old = new OldVersions(models, rules, policy, membership, holders);
     models.room().setPolicy(old::expendable, old::isHeldElsewhere, this::recordDeletion);
-    rules.watch(
-        () -> {
-          requests.setFailover(rules);
-          onRulesChange.run();
-          driver.onPolicyChange();
-        });
+    rules.watch(() -> {
+      requests.setFailover(rules);
+      onRulesChange.run();
+      driver.onPolicyChange();
+    });
     enrolled.onChange(now -> rules.onLimits(now.limitsRequests()));
     rules.onLimits(enrolled.current().limitsRequests());
   }

@@ -71,13 +71,12 @@ final class PlacementMessages {
     }
     report
         .demand()
-        .forEach(
-            (key, rate) ->
-                message
-                    .addDemandBuilder()
-                    .setModel(key.model())
-                    .setVersion(key.version())
-                    .setRequestsPerSecond(rate));
+        .forEach((key, rate) ->
+            message
+                .addDemandBuilder()
+                .setModel(key.model())
+                .setVersion(key.version())
+                .setRequestsPerSecond(rate));
     report
         .jobs()
         .forEach(key -> message.addJobsBuilder().setModel(key.model()).setVersion(key.version()));
@@ -101,15 +100,14 @@ final class PlacementMessages {
 
   private static List<PlacementAttempt> encode(List<LoadHistory.Attempt> attempts) {
     return attempts.stream()
-        .map(
-            attempt ->
-                PlacementAttempt.newBuilder()
-                    .setModel(attempt.key().model())
-                    .setVersion(attempt.key().version())
-                    .setNode(attempt.node().toString())
-                    .setBootEpoch(attempt.bootEpoch())
-                    .setCrashed(attempt.crashed())
-                    .build())
+        .map(attempt ->
+            PlacementAttempt.newBuilder()
+                .setModel(attempt.key().model())
+                .setVersion(attempt.key().version())
+                .setNode(attempt.node().toString())
+                .setBootEpoch(attempt.bootEpoch())
+                .setCrashed(attempt.crashed())
+                .build())
         .toList();
   }
 
@@ -181,13 +179,12 @@ final class PlacementMessages {
   private static List<LoadHistory.Attempt> decode(List<PlacementAttempt> messages) {
     requireAtMost("the number of attempts", messages.size(), LoadHistory.MAX_ATTEMPTS);
     return messages.stream()
-        .map(
-            message ->
-                new LoadHistory.Attempt(
-                    key(message.getModel(), message.getVersion()),
-                    NodeId.parse(message.getNode()),
-                    message.getBootEpoch(),
-                    message.getCrashed()))
+        .map(message ->
+            new LoadHistory.Attempt(
+                key(message.getModel(), message.getVersion()),
+                NodeId.parse(message.getNode()),
+                message.getBootEpoch(),
+                message.getCrashed()))
         .toList();
   }
 

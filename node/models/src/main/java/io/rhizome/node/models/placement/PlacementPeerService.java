@@ -80,15 +80,13 @@ public final class PlacementPeerService
 
   private static <T> void reply(StreamObserver<T> observer, CompletableFuture<T> answer) {
     var unused =
-        answer.whenComplete(
-            (response, error) -> {
-              if (error == null) {
-                observer.onNext(response);
-                observer.onCompleted();
-              } else {
-                observer.onError(
-                    Status.UNAVAILABLE.withDescription(error.getMessage()).asException());
-              }
-            });
+        answer.whenComplete((response, error) -> {
+          if (error == null) {
+            observer.onNext(response);
+            observer.onCompleted();
+          } else {
+            observer.onError(Status.UNAVAILABLE.withDescription(error.getMessage()).asException());
+          }
+        });
   }
 }

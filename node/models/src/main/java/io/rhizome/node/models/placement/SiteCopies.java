@@ -37,20 +37,19 @@ record SiteCopies(int wanted, List<String> shortSites) {
   static SiteCopies of(
       PlacementRule rule, Map<NodeId, Map<String, String>> allowed, Set<NodeId> ready) {
     SortedMap<String, Tally> sites = new TreeMap<>();
-    allowed.forEach(
-        (node, labels) -> {
-          boolean perSite = rule.isPerSite(labels);
-          Tally site =
-              sites.computeIfAbsent(
-                  perSite ? labels.getOrDefault("site", "") : SHARED, name -> new Tally());
-          site.nodes++;
-          site.ready += ready.contains(node) ? 1 : 0;
-          for (Quota quota : rule.quotas()) {
-            if (quota.perSite() == perSite && quota.nodes().test(labels)) {
-              site.minimum = Math.max(site.minimum, quota.min());
-            }
-          }
-        });
+    allowed.forEach((node, labels) -> {
+      boolean perSite = rule.isPerSite(labels);
+      Tally site =
+          sites.computeIfAbsent(
+              perSite ? labels.getOrDefault("site", "") : SHARED, name -> new Tally());
+      site.nodes++;
+      site.ready += ready.contains(node) ? 1 : 0;
+      for (Quota quota : rule.quotas()) {
+        if (quota.perSite() == perSite && quota.nodes().test(labels)) {
+          site.minimum = Math.max(site.minimum, quota.min());
+        }
+      }
+    });
     int wanted = 0;
     List<String> shortSites = new ArrayList<>();
     for (Map.Entry<String, Tally> site : sites.entrySet()) {

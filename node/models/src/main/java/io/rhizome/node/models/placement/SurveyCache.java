@@ -59,18 +59,15 @@ final class SurveyCache {
       List<Member> members, long nowNanos) {
     entries.keySet().retainAll(members.stream().map(Member::id).collect(Collectors.toSet()));
     members.stream()
-        .filter(
-            member ->
-                Optional.ofNullable(entries.get(member.id()))
-                    .filter(last -> last.isCurrent(member, nowNanos))
-                    .isEmpty())
+        .filter(member ->
+            Optional.ofNullable(entries.get(member.id()))
+                .filter(last -> last.isCurrent(member, nowNanos))
+                .isEmpty())
         .sorted(Comparator.comparingLong(member -> -ageNanos(member.id(), nowNanos)))
         .limit(MAX_CALLS)
         .toList()
-        .forEach(
-            member ->
-                entries.put(
-                    member.id(), new Entry(member.state(), nowNanos, call.apply(member.id()))));
+        .forEach(member ->
+            entries.put(member.id(), new Entry(member.state(), nowNanos, call.apply(member.id()))));
     Map<NodeId, CompletableFuture<NodeReport>> reports = new HashMap<>();
     for (Member member : members) {
       Entry entry = entries.get(member.id());

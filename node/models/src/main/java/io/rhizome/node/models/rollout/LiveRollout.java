@@ -220,11 +220,10 @@ final class LiveRollout implements VersionSteering {
 
   boolean hasPinnedCopy(Models models) {
     return models.resident().stream()
-        .anyMatch(
-            held ->
-                held.model().equals(id.model())
-                    && held.state().isServed()
-                    && models.isPinned(Digest.parse(held.manifest())));
+        .anyMatch(held ->
+            held.model().equals(id.model())
+                && held.state().isServed()
+                && models.isPinned(Digest.parse(held.manifest())));
   }
 
   void onEnded(Operation operation, String node, @Nullable Throwable error) {

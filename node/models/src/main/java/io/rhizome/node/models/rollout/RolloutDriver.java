@@ -212,26 +212,24 @@ public final class RolloutDriver implements AutoCloseable {
   private void runRound(RolloutViews views) {
     ListRolloutsResponse.Builder report = ListRolloutsResponse.newBuilder().addAllWarnings(ignored);
     List<Decided> decisions = new ArrayList<>();
-    rollouts.forEach(
-        (model, rollout) -> {
-          Set<Long> retained = new TreeSet<>();
-          ports
-              .names()
-              .namesOutside(model, rollout.split())
-              .forEach(
-                  (name, versions) -> {
-                    retained.addAll(versions);
-                    report.addWarnings(
-                        "Model/%s does not follow Rollout/%s; to follow, it must list both versions and have no traffic split"
-                            .formatted(name, model));
-                  });
-          RolloutView view = views.of(model, retained, rollout.hasPinnedCopy(ports.models()));
-          decisions.add(new Decided(rollout, view, rollout.runRound(view)));
-          RolloutInfo info = rollout.describe(view);
-          save(rollout, info);
-          report.addRollouts(info);
-          rollout.failure().ifPresent(report::addWarnings);
-        });
+    rollouts.forEach((model, rollout) -> {
+      Set<Long> retained = new TreeSet<>();
+      ports
+          .names()
+          .namesOutside(model, rollout.split())
+          .forEach((name, versions) -> {
+            retained.addAll(versions);
+            report.addWarnings(
+                "Model/%s does not follow Rollout/%s; to follow, it must list both versions and have no traffic split"
+                    .formatted(name, model));
+          });
+      RolloutView view = views.of(model, retained, rollout.hasPinnedCopy(ports.models()));
+      decisions.add(new Decided(rollout, view, rollout.runRound(view)));
+      RolloutInfo info = rollout.describe(view);
+      save(rollout, info);
+      report.addRollouts(info);
+      rollout.failure().ifPresent(report::addWarnings);
+    });
     try {
       file.flush();
     } catch (IOException e) {

@@ -50,13 +50,12 @@ final class RolloutFetches {
   RolloutFetch own(GetRolloutFetchRequest request) {
     return running
         .apply(request.getModel(), request.getVersion())
-        .map(
-            fetch ->
-                RolloutFetch.newBuilder()
-                    .setBytesDone(fetch.progress().bytesDone())
-                    .setBytesTotal(fetch.progress().bytesTotal())
-                    .setBytesPerSecond(fetch.bytesPerSecond())
-                    .build())
+        .map(fetch ->
+            RolloutFetch.newBuilder()
+                .setBytesDone(fetch.progress().bytesDone())
+                .setBytesTotal(fetch.progress().bytesTotal())
+                .setBytesPerSecond(fetch.bytesPerSecond())
+                .build())
         .orElse(RolloutFetch.getDefaultInstance());
   }
 
@@ -91,11 +90,10 @@ final class RolloutFetches {
     }
     return CompletableFuture.allOf(
             asked.stream().map(Asked::call).toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              asked.forEach(RolloutFetches::addAnswer);
-              return result.build();
-            });
+        .thenApply(done -> {
+          asked.forEach(RolloutFetches::addAnswer);
+          return result.build();
+        });
   }
 
   private CompletableFuture<RolloutFetch> ask(NodeId peer, GetRolloutFetchRequest request) {

@@ -32,18 +32,17 @@ final class RolloutMessages {
             .putAllOutcomes(progress.outcomes());
     summary
         .samples()
-        .forEach(
-            (key, sample) ->
-                state.putSamples(
-                    key,
-                    RolloutTrial.newBuilder()
-                        .setNanos(sample.nanos())
-                        .setBaseline(encode(sample.baseline()))
-                        .setCanary(encode(sample.canary()))
-                        .setComparable(sample.agreement().comparable())
-                        .setCompared(sample.agreement().compared())
-                        .setDifferent(sample.agreement().different())
-                        .build()));
+        .forEach((key, sample) ->
+            state.putSamples(
+                key,
+                RolloutTrial.newBuilder()
+                    .setNanos(sample.nanos())
+                    .setBaseline(encode(sample.baseline()))
+                    .setCanary(encode(sample.canary()))
+                    .setComparable(sample.agreement().comparable())
+                    .setCompared(sample.agreement().compared())
+                    .setDifferent(sample.agreement().different())
+                    .build()));
     return state.build();
   }
 
@@ -59,16 +58,15 @@ final class RolloutMessages {
     SortedMap<Long, TrialSample> samples = new TreeMap<>();
     state
         .getSamplesMap()
-        .forEach(
-            (key, trial) ->
-                samples.put(
-                    key,
-                    new TrialSample(
-                        trial.getNanos(),
-                        decode(trial.getBaseline()),
-                        decode(trial.getCanary()),
-                        new Agreement(
-                            trial.getComparable(), trial.getCompared(), trial.getDifferent()))));
+        .forEach((key, trial) ->
+            samples.put(
+                key,
+                new TrialSample(
+                    trial.getNanos(),
+                    decode(trial.getBaseline()),
+                    decode(trial.getCanary()),
+                    new Agreement(
+                        trial.getComparable(), trial.getCompared(), trial.getDifferent()))));
     return new Rollout.Summary(
         new RolloutProgress(
             RolloutProgress.Phase.valueOf(state.getPhase()),

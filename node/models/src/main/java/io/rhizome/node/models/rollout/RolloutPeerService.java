@@ -45,12 +45,10 @@ public final class RolloutPeerService extends RolloutPeerServiceGrpc.RolloutPeer
     return calls
         .call(peer, RolloutPeerServiceGrpc.getExchangeMethod(), ours, PeerCalls.within(TIMEOUT))
         .thenAccept(theirs)
-        .whenComplete(
-            (done, error) -> {
-              if (error != null) {
-                log.debug(
-                    "an exchange of Rollout/{} failed: {}", ours.getModel(), error.toString());
-              }
-            });
+        .whenComplete((done, error) -> {
+          if (error != null) {
+            log.debug("an exchange of Rollout/{} failed: {}", ours.getModel(), error.toString());
+          }
+        });
   }
 }

@@ -61,15 +61,14 @@ final class RolloutReports {
     List<MultiGauge.Row<?>> rows = new ArrayList<>();
     phases
         .keySet()
-        .forEach(
-            model -> {
-              for (String phase : List.of(RUNNING, UNAPPROVED, COMPLETED, REVERTED)) {
-                rows.add(
-                    MultiGauge.Row.of(
-                        Tags.of("model", model, "phase", phase),
-                        () -> phase.equals(exported.get(model)) ? 1 : 0));
-              }
-            });
+        .forEach(model -> {
+          for (String phase : List.of(RUNNING, UNAPPROVED, COMPLETED, REVERTED)) {
+            rows.add(
+                MultiGauge.Row.of(
+                    Tags.of("model", model, "phase", phase),
+                    () -> phase.equals(exported.get(model)) ? 1 : 0));
+          }
+        });
     exported = phases;
     // Rows are never replaced, because a scrape meanwhile could find one twice, and fail.
     gauge.register(rows);
@@ -129,17 +128,16 @@ final class RolloutReports {
     }
     after
         .getOutcomesMap()
-        .forEach(
-            (wave, outcome) -> {
-              if (!before.containsOutcomes(wave)) {
-                events.record(
-                    "rollout-wave-ended",
-                    model,
-                    "",
-                    title(rollout) + ": " + outcome,
-                    revision + "/" + wave);
-              }
-            });
+        .forEach((wave, outcome) -> {
+          if (!before.containsOutcomes(wave)) {
+            events.record(
+                "rollout-wave-ended",
+                model,
+                "",
+                title(rollout) + ": " + outcome,
+                revision + "/" + wave);
+          }
+        });
     if (!phase.equals(RUNNING) && !before.getPhase().equals(after.getPhase())) {
       events.record(
           "rollout-" + phase,

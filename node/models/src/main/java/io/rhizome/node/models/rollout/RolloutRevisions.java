@@ -46,10 +46,8 @@ final class RolloutRevisions {
     RolloutSpec before = RolloutSpec.of(earlier.getSpec());
     List<Change> missed =
         history.stream()
-            .filter(
-                record ->
-                    record.version() > earlier.getRevision()
-                        && record.version() < resource.version())
+            .filter(record ->
+                record.version() > earlier.getRevision() && record.version() < resource.version())
             .flatMap(record -> record.changes().stream())
             .filter(change -> change.key().equals(resource.key()))
             .toList();

@@ -30,10 +30,9 @@ public final class RolloutService extends RolloutServiceGrpc.RolloutServiceImplB
     var unused =
         status
             .get()
-            .thenAccept(
-                response -> {
-                  observer.onNext(response);
-                  observer.onCompleted();
-                });
+            .thenAccept(response -> {
+              observer.onNext(response);
+              observer.onCompleted();
+            });
   }
 }

@@ -33,13 +33,12 @@ final class RolloutViews {
     living =
         members.members().values().stream()
             .filter(member -> member.status().usable() || member.id().equals(members.self()))
-            .map(
-                member ->
-                    new Indexed(
-                        member,
-                        member.state().models().stream()
-                            .filter(held -> models.contains(held.model()))
-                            .collect(Collectors.groupingBy(Residency::model))))
+            .map(member ->
+                new Indexed(
+                    member,
+                    member.state().models().stream()
+                        .filter(held -> models.contains(held.model()))
+                        .collect(Collectors.groupingBy(Residency::model))))
             .toList();
   }
 

@@ -100,11 +100,10 @@ public final class SignatureRepair {
         source
             .manifest(holder, stored.id())
             .thenCompose(signed -> models.replaceSignatures(List.of(signed)))
-            .exceptionally(
-                failure -> {
-                  // The holder has no trusted signature either, or is unreachable.
-                  log.debug("{} gave no signature of {}", holder.shortName(), stored, failure);
-                  return 0;
-                });
+            .exceptionally(failure -> {
+              // The holder has no trusted signature either, or is unreachable.
+              log.debug("{} gave no signature of {}", holder.shortName(), stored, failure);
+              return 0;
+            });
   }
 }

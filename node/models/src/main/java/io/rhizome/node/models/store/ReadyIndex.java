@@ -20,11 +20,10 @@ final class ReadyIndex {
     // Oldest first: of two manifests with one counter, the newer overwrites the older.
     loaded.stream()
         .sorted(Comparator.comparing(SignedManifest::version))
-        .forEach(
-            m ->
-                models
-                    .computeIfAbsent(m.manifest().name(), name -> new TreeMap<>())
-                    .put(m.manifest().version(), new ReadyModel(m.id(), m.manifest())));
+        .forEach(m ->
+            models
+                .computeIfAbsent(m.manifest().name(), name -> new TreeMap<>())
+                .put(m.manifest().version(), new ReadyModel(m.id(), m.manifest())));
   }
 
   Optional<ReadyModel> find(String name, long version) {

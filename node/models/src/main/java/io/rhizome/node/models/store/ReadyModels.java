@@ -49,8 +49,7 @@ public interface ReadyModels {
   /** Returns whether this node has a version loaded, or evicted it. */
   default boolean isServed(String model, long version) {
     return resident().stream()
-        .anyMatch(
-            held ->
-                held.model().equals(model) && held.version() == version && held.state().isServed());
+        .anyMatch(held ->
+            held.model().equals(model) && held.version() == version && held.state().isServed());
   }
 }

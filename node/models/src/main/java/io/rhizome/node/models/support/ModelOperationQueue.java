@@ -46,12 +46,11 @@ public final class ModelOperationQueue implements AutoCloseable {
   public <T> CompletableFuture<T> submitInterruptible(String what, Work<T> work) {
     Operation<T> operation = new Operation<>(what, work);
     var unused =
-        operation.future.whenComplete(
-            (value, failure) -> {
-              if (operation.future.isCancelled()) {
-                operation.interrupt();
-              }
-            });
+        operation.future.whenComplete((value, failure) -> {
+          if (operation.future.isCancelled()) {
+            operation.interrupt();
+          }
+        });
     return submit(operation);
   }
 

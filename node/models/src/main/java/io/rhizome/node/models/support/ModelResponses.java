@@ -35,18 +35,17 @@ public final class ModelResponses {
   public static <T> void onCompletion(
       CompletableFuture<T> operation, Consumer<T> onDone, Consumer<StatusException> onFailed) {
     var unused =
-        operation.whenComplete(
-            (result, error) -> {
-              if (error != null) {
-                onFailed.accept(toStatus(error));
-                return;
-              }
-              try {
-                onDone.accept(result);
-              } catch (RuntimeException defect) {
-                onFailed.accept(toStatus(defect));
-              }
-            });
+        operation.whenComplete((result, error) -> {
+          if (error != null) {
+            onFailed.accept(toStatus(error));
+            return;
+          }
+          try {
+            onDone.accept(result);
+          } catch (RuntimeException defect) {
+            onFailed.accept(toStatus(defect));
+          }
+        });
   }
 
   public static StatusException toStatus(Throwable error) {

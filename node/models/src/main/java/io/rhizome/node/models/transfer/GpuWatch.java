@@ -43,12 +43,11 @@ final class GpuWatch {
     var unused =
         models
             .moveToGpus()
-            .whenComplete(
-                (lacksRoom, failure) -> {
-                  if (failure != null || lacksRoom) {
-                    reviewLater();
-                  }
-                });
+            .whenComplete((lacksRoom, failure) -> {
+              if (failure != null || lacksRoom) {
+                reviewLater();
+              }
+            });
   }
 
   /** Describes the worst of the fallbacks. */

@@ -48,11 +48,10 @@ final class OutdatedConversions {
     List<SignedManifest> suspects =
         stored.stream()
             .filter(model -> OldConversion.isSuspect(model.manifest()))
-            .filter(
-                model ->
-                    isLoaded.test(model.manifest())
-                        || stored.stream()
-                            .noneMatch(other -> replaces(other.manifest(), model.manifest())))
+            .filter(model ->
+                isLoaded.test(model.manifest())
+                    || stored.stream()
+                        .noneMatch(other -> replaces(other.manifest(), model.manifest())))
             .sorted(Comparator.comparingLong(model -> model.manifest().version()))
             .toList();
     verdicts.keySet().retainAll(suspects.stream().map(SignedManifest::id).toList());

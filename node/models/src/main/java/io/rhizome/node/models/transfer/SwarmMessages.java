@@ -115,13 +115,12 @@ final class SwarmMessages {
 
   static LocateChunksResponse encode(SortedMap<Integer, StoredChunk> found) {
     LocateChunksResponse.Builder message = LocateChunksResponse.newBuilder();
-    found.forEach(
-        (position, place) ->
-            message
-                .addFoundBuilder()
-                .setPosition(position)
-                .setFile(encode(place.file()))
-                .setOffset(place.offset()));
+    found.forEach((position, place) ->
+        message
+            .addFoundBuilder()
+            .setPosition(position)
+            .setFile(encode(place.file()))
+            .setOffset(place.offset()));
     return message.build();
   }
 

@@ -157,12 +157,11 @@ final class Fingerprints {
       return Vectors.none(label(model));
     }
     return recorded(model.manifest().name(), model.id(), label(model))
-        .orElseGet(
-            () ->
-                awaitTrial(
-                    models.trials().tryFiles(model, this::probeAndRecord),
-                    model.manifest(),
-                    label(model)));
+        .orElseGet(() ->
+            awaitTrial(
+                models.trials().tryFiles(model, this::probeAndRecord),
+                model.manifest(),
+                label(model)));
   }
 
   private static Vectors awaitTrial(

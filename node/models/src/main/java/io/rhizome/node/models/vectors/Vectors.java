@@ -77,9 +77,8 @@ record Vectors(
               prompts.equals(next.prompts) ? "" : "their pushes have other --prompt options")
           .filter(difference -> !difference.isEmpty())
           .findFirst()
-          .map(
-              difference ->
-                  "%s gives other vectors than %s (%s)".formatted(next.label, label, difference));
+          .map(difference ->
+              "%s gives other vectors than %s (%s)".formatted(next.label, label, difference));
     }
     boolean atRisk = (embeds() && next.mayEmbed()) || (next.embeds() && mayEmbed());
     if (!atRisk || hasFilesOf(next)) {

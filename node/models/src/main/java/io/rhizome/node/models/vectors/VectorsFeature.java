@@ -118,13 +118,12 @@ public final class VectorsFeature implements Feature {
     long version = pushed.manifest().version();
     return CompletableFuture.supplyAsync(() -> planPush(pushed, replace), threads)
         .thenCompose(check -> models.importModel(pushed, staged, check))
-        .thenCompose(
-            ready -> {
-              if (replace) {
-                names.versions().switchAtOnce(name, version);
-              }
-              return decisions.saved().thenApply(saved -> ready);
-            });
+        .thenCompose(ready -> {
+          if (replace) {
+            names.versions().switchAtOnce(name, version);
+          }
+          return decisions.saved().thenApply(saved -> ready);
+        });
   }
 
   /** Finds the vectors to compare with before the new version takes memory. */
@@ -206,12 +205,11 @@ public final class VectorsFeature implements Feature {
     moves.values().removeIf(version -> version == 0);
     return moves.isEmpty()
         ? CompletableFuture.completedFuture(null)
-        : checkInTime(
-            rules -> {
-              for (Map.Entry<String, Long> move : moves.entrySet()) {
-                rules.checkMove(move.getKey(), model, move.getValue());
-              }
-            });
+        : checkInTime(rules -> {
+          for (Map.Entry<String, Long> move : moves.entrySet()) {
+            rules.checkMove(move.getKey(), model, move.getValue());
+          }
+        });
   }
 
   /** Returns the aliases that choose one of several versions of a model. Does not block. */
@@ -262,14 +260,13 @@ public final class VectorsFeature implements Feature {
             threads);
     return runtime
         .orTimeout(checked, CHECK_LIMIT)
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    ApiErrors.unwrap(failure) instanceof TimeoutException
-                        ? new ModelException(
-                            ModelException.Code.UNAVAILABLE,
-                            "this node is still fetching and running the versions, to compare their vectors; try again in a minute")
-                        : failure));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(
+                ApiErrors.unwrap(failure) instanceof TimeoutException
+                    ? new ModelException(
+                        ModelException.Code.UNAVAILABLE,
+                        "this node is still fetching and running the versions, to compare their vectors; try again in a minute")
+                    : failure));
   }
 
   private static boolean choosesVersions(Change change) {
@@ -376,10 +373,9 @@ public final class VectorsFeature implements Feature {
     return storedChoices().stream()
         .map(VersionChoice::document)
         .filter(key -> key.name().equals(deletion.key().name()))
-        .anyMatch(
-            key ->
-                changes.stream()
-                    .noneMatch(change -> change.key().equals(key) && change.body() == null));
+        .anyMatch(key ->
+            changes.stream()
+                .noneMatch(change -> change.key().equals(key) && change.body() == null));
   }
 
   /** The mesh as one check sees it. Each version is looked up once. Not thread-safe. */

@@ -94,11 +94,10 @@ public final class NameHolders {
   /** Returns whether a node that is up serves these weights. */
   public boolean isServing(Weights weights) {
     return holders.values().stream()
-        .anyMatch(
-            holder ->
-                holder.serving()
-                    && !holder.refusesEmbeddings()
-                    && weights.equals(holder.origin().weights()));
+        .anyMatch(holder ->
+            holder.serving()
+                && !holder.refusesEmbeddings()
+                && weights.equals(holder.origin().weights()));
   }
 
   /** Returns whether these weights have a holder that neither claims names nor refuses requests. */
@@ -128,12 +127,11 @@ public final class NameHolders {
     List<ModelOrigin> origins = new ArrayList<>();
     all.values().forEach(holder -> origins.add(holder.origin()));
     SortedSet<NodeId> eligible = new TreeSet<>();
-    all.forEach(
-        (node, holder) -> {
-          if (mayAnswer(holder, kept, embeds, origins)) {
-            eligible.add(node);
-          }
-        });
+    all.forEach((node, holder) -> {
+      if (mayAnswer(holder, kept, embeds, origins)) {
+        eligible.add(node);
+      }
+    });
     if (eligible.size() == all.size()) {
       return Collections.emptySortedSet();
     }

@@ -131,21 +131,18 @@ public final class NameWeights {
       Weights weights, Collection<ModelOrigin> holders) {
     Map<Weights, List<ModelOrigin>> rivals =
         holders.stream()
-            .filter(
-                each ->
-                    each.weights() != null
-                        && each.weights().source().comparesWith(weights.source()))
+            .filter(each ->
+                each.weights() != null && each.weights().source().comparesWith(weights.source()))
             .collect(Collectors.groupingBy(each -> Objects.requireNonNull(each.weights())));
     return rivals.entrySet().stream()
         .min(
             Comparator.comparingInt(
                     (Map.Entry<Weights, List<ModelOrigin>> each) -> -each.getValue().size())
-                .thenComparingLong(
-                    each ->
-                        each.getValue().stream()
-                            .mapToLong(ModelOrigin::createdSeconds)
-                            .min()
-                            .orElseThrow())
+                .thenComparingLong(each ->
+                    each.getValue().stream()
+                        .mapToLong(ModelOrigin::createdSeconds)
+                        .min()
+                        .orElseThrow())
                 .thenComparing(each -> each.getKey().digest()))
         .map(Map.Entry::getKey)
         .filter(weights::conflictsWith);

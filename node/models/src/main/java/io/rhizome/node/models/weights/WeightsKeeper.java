@@ -143,10 +143,8 @@ public final class WeightsKeeper {
       Set<String> places = new TreeSet<>();
       before.stream()
           .filter(earlier -> earlier.weights().equals(weights))
-          .forEach(
-              earlier ->
-                  places.add(
-                      mayHave(earlier.engine(), kept, holders, facts) ? earlier.engine() : ""));
+          .forEach(earlier ->
+              places.add(mayHave(earlier.engine(), kept, holders, facts) ? earlier.engine() : ""));
       holders.own().stream()
           .filter(own -> Objects.equals(own.origin().weights(), kept.weights()))
           .forEach(own -> places.add(own.engine()));
@@ -198,9 +196,8 @@ public final class WeightsKeeper {
         && NameWeights.isFirstChoice(
             weights,
             holders.all().stream()
-                .filter(
-                    each ->
-                        now.first().isEmpty() || NameWeights.kindOf(each.weights()).equals(kind))
+                .filter(each ->
+                    now.first().isEmpty() || NameWeights.kindOf(each.weights()).equals(kind))
                 .toList());
   }
 
@@ -214,12 +211,10 @@ public final class WeightsKeeper {
     new NameWeights(register, name)
         .forKindOf(weights)
         .filter(kept -> !kept.isUsed() && Objects.equals(kept.weights(), weights))
-        .ifPresent(
-            kept ->
-                put(
-                    key(name, NameWeights.kindOf(weights)),
-                    new KeptWeights(
-                        kept.step() + 1, kept.sinceMillis(), weights, kept.node(), null)));
+        .ifPresent(kept ->
+            put(
+                key(name, NameWeights.kindOf(weights)),
+                new KeptWeights(kept.step() + 1, kept.sinceMillis(), weights, kept.node(), null)));
   }
 
   /** Gives a name the vectors of its first embedding, unless it has some. */
@@ -238,12 +233,11 @@ public final class WeightsKeeper {
         && holders.all().stream().anyMatch(other -> !Objects.equals(other.weights(), weights))) {
       now.first()
           .filter(first -> Objects.equals(first.weights(), weights))
-          .ifPresent(
-              first ->
-                  put(
-                      key(name, NameWeights.kindOf(weights)),
-                      new KeptWeights(
-                          first.step() + 2, KeptWeights.NO_RANK, weights, first.node(), null)));
+          .ifPresent(first ->
+              put(
+                  key(name, NameWeights.kindOf(weights)),
+                  new KeptWeights(
+                      first.step() + 2, KeptWeights.NO_RANK, weights, first.node(), null)));
     }
   }
 

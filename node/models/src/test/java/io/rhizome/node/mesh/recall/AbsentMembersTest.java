@@ -115,12 +115,11 @@ class AbsentMembersTest {
   private void assertRemembersTheShip(Observer observer, Presence status, long lastSeenMillis) {
     assertThat(observer.members.absent())
         .singleElement()
-        .satisfies(
-            ship -> {
-              assertThat(ship.name()).isEqualTo("node-ship");
-              assertThat(ship.site()).isEqualTo("ship");
-              assertThat(ship.lastSeenMillis()).isEqualTo(lastSeenMillis);
-            });
+        .satisfies(ship -> {
+          assertThat(ship.name()).isEqualTo("node-ship");
+          assertThat(ship.site()).isEqualTo("ship");
+          assertThat(ship.lastSeenMillis()).isEqualTo(lastSeenMillis);
+        });
     assertThat(observer.members.count(status)).isEqualTo(1);
     assertThat(observer.modelsAway()).containsExactly(LOGBOOK);
   }

@@ -26,12 +26,11 @@ class ConflictsFeatureTest {
   void namesTheHolderOfTheOverruledModel() {
     assertThat(problems(LESSER, GREATER, Member.Status.ALIVE))
         .singleElement()
-        .satisfies(
-            problem -> {
-              assertThat(problem.kind()).isEqualTo("version-conflict");
-              assertThat(problem.summary()).containsPattern("serves f+, and not 1+");
-              assertThat(problem.remedy()).contains("model rm m --version 1 --on here");
-            });
+        .satisfies(problem -> {
+          assertThat(problem.kind()).isEqualTo("version-conflict");
+          assertThat(problem.summary()).containsPattern("serves f+, and not 1+");
+          assertThat(problem.remedy()).contains("model rm m --version 1 --on here");
+        });
     assertThat(problems(LESSER, GREATER.in(Residency.State.STORED), Member.Status.ALIVE))
         .singleElement()
         .satisfies(problem -> assertThat(problem.remedy()).contains("--on there"));

@@ -198,18 +198,15 @@ final class SimulatedMesh implements DecisionExchange.Rules {
 
     private Member describe() {
       List<Residency> models = new ArrayList<>();
-      held.forEach(
-          (version, use) ->
-              models.add(
-                  new Residency(
-                      MODEL,
-                      version,
-                      "",
-                      use == Use.ACTIVE
-                          ? Residency.State.READY
-                          : use == Use.STANDBY
-                              ? Residency.State.EVICTED
-                              : Residency.State.STORED)));
+      held.forEach((version, use) ->
+          models.add(
+              new Residency(
+                  MODEL,
+                  version,
+                  "",
+                  use == Use.ACTIVE
+                      ? Residency.State.READY
+                      : use == Use.STANDBY ? Residency.State.EVICTED : Residency.State.STORED)));
       if (engines.listsName()) {
         models.add(new Residency(SimulatedEngines.NAME, 1, "", Residency.State.READY));
       }

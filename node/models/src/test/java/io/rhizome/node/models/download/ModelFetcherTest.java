@@ -253,11 +253,8 @@ class ModelFetcherTest {
     assertThat(models.exports().range(node(1), new ChunkRange(file, chunks.get(0), 0, 1, 2, false)))
         .isEqualTo(ByteBuffer.wrap(bytes("ei")));
     assertThatExceptionOfType(NoSuchFileException.class)
-        .isThrownBy(
-            () ->
-                models
-                    .exports()
-                    .range(node(1), new ChunkRange(file, chunks.get(1), 1, 1, 2, false)));
+        .isThrownBy(() ->
+            models.exports().range(node(1), new ChunkRange(file, chunks.get(1), 1, 1, 2, false)));
   }
 
   /** Threat model: an enrolled node cannot "download a model that a Route keeps from its site". */
@@ -266,9 +263,8 @@ class ModelFetcherTest {
     membership.holder(1, second).holder(2);
     source.holder(1, second, "better");
     done(models.load("digits", 2, step -> {}));
-    models.setTransferRules(
-        (peer, model) ->
-            Optional.of("it is abroad").filter(why -> peer == null || peer.id().equals(node(2))));
+    models.setTransferRules((peer, model) ->
+        Optional.of("it is abroad").filter(why -> peer == null || peer.id().equals(node(2))));
     ModelExports exports = models.exports();
     Digest file = Digest.sha256(bytes("better"));
     ChunkIndex index = exports.index(node(1), file);
@@ -296,11 +292,9 @@ class ModelFetcherTest {
     done(models.load("secret", 1, step -> {}));
     Digest key = Digest.sha256(bytes("key"));
     Chunk chunk = new Chunk(0, 3, key);
-    models.setTransferRules(
-        (peer, model) ->
-            Optional.of("it is abroad")
-                .filter(
-                    why -> model.equals("secret") && (peer == null || peer.id().equals(node(2)))));
+    models.setTransferRules((peer, model) ->
+        Optional.of("it is abroad")
+            .filter(why -> model.equals("secret") && (peer == null || peer.id().equals(node(2)))));
     Digest file = Digest.sha256(bytes("public"));
     source.file(1, file, "keylic");
     var unused = loadUntilByte(3, signed("open", 1, "public"));

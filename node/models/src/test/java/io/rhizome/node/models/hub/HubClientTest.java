@@ -374,18 +374,18 @@ class HubClientTest {
 
   private static String logins(String token, String refreshToken, long expiresAt) {
     return """
-        [a]
-        hf_token = older
+    [a]
+    hf_token = older
 
-        [oauth-me]
-        hf_token = %s
-        refresh_token = %s
-        expires_at = %d
+    [oauth-me]
+    hf_token = %s
+    refresh_token = %s
+    expires_at = %d
 
-        [z]
-        hf_token = other
+    [z]
+    hf_token = other
 
-        """
+    """
         .formatted(token, refreshToken, expiresAt);
   }
 

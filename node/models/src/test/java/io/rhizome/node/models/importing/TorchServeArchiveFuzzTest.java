@@ -35,7 +35,8 @@ class TorchServeArchiveFuzzTest {
 
   private static final String MANIFEST =
       """
-      {"model":{"modelName":"net","modelVersion":"3.0","serializedFile":"m.onnx","handler":"h.py"}}""";
+      {"model":{"modelName":"net","modelVersion":"3.0","serializedFile":"m.onnx","handler":"h.py"}}\
+      """;
 
   @Test
   void readsOrRefusesAnyArchive() throws Exception {

@@ -54,14 +54,9 @@ final class PlacedPair implements PlacementView {
 
   List<KnownMember> members() {
     return membership().members().values().stream()
-        .map(
-            member ->
-                new KnownMember(
-                    member.id(),
-                    member.status().usable(),
-                    0,
-                    new TreeMap<>(),
-                    member.state().models()))
+        .map(member ->
+            new KnownMember(
+                member.id(), member.status().usable(), 0, new TreeMap<>(), member.state().models()))
         .toList();
   }
 

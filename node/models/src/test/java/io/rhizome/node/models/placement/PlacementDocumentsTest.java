@@ -92,17 +92,14 @@ class PlacementDocumentsTest {
 
   @Test
   void refusesBadOverrides() {
-    assertThatThrownBy(
-            () ->
-                apply(
-                    "Placement", "p", "{model: m, overrides: [{parameters: {minReplicas: many}}]}"))
+    assertThatThrownBy(() ->
+            apply("Placement", "p", "{model: m, overrides: [{parameters: {minReplicas: many}}]}"))
         .hasMessageContainingAll("f.yaml:3", "minReplicas", "'many'");
-    assertThatThrownBy(
-            () ->
-                apply(
-                    "Placement",
-                    "p",
-                    "{model: m, replicas: {max: 1}, overrides: [{parameters: {minReplicas: 2}}]}"))
+    assertThatThrownBy(() ->
+            apply(
+                "Placement",
+                "p",
+                "{model: m, replicas: {max: 1}, overrides: [{parameters: {minReplicas: 2}}]}"))
         .hasMessageContaining("at most 1");
     assertThatThrownBy(
             () -> apply("Placement", "p", "{model: m, overrides: [{parameters: {device: tpu}}]}"))

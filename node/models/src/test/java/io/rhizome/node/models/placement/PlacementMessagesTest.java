@@ -65,12 +65,11 @@ class PlacementMessagesTest {
     assertThatThrownBy(
             () -> PlacementMessages.decode(valid.toBuilder().setBusyCores(Double.NaN).build()))
         .hasMessageContaining("busy_cores");
-    assertThatThrownBy(
-            () ->
-                PlacementMessages.decode(
-                    valid.toBuilder()
-                        .addAllReplicas(Collections.nCopies(1_024, valid.getReplicas(0)))
-                        .build()))
+    assertThatThrownBy(() ->
+            PlacementMessages.decode(
+                valid.toBuilder()
+                    .addAllReplicas(Collections.nCopies(1_024, valid.getReplicas(0)))
+                    .build()))
         .hasMessageContaining("replicas");
   }
 }

@@ -21,12 +21,11 @@ import org.junit.jupiter.api.Test;
 class SurveyCacheTest {
   private final List<NodeId> asked = new ArrayList<>();
   private final SurveyCache cache =
-      new SurveyCache(
-          node -> {
-            asked.add(node);
-            return CompletableFuture.completedFuture(
-                NodeReport.of(NodeResources.NONE, false, List.of(), Map.of()));
-          });
+      new SurveyCache(node -> {
+        asked.add(node);
+        return CompletableFuture.completedFuture(
+            NodeReport.of(NodeResources.NONE, false, List.of(), Map.of()));
+      });
 
   private static Member member(int number, String label) {
     Endpoint address = new Endpoint("ship", 7700);

@@ -53,29 +53,29 @@ final class ResponseComparisonTest {
       delimiter = '|',
       textBlock =
           """
-      AUTO   | y FP32 1x3 1 5 2                 | y FP32 1x3 -4 0 -1                | 0
-      AUTO   | y FP32 2x2 1 5 1 5               | y FP32 2x2 1 5 5 1                | 0.5
-      AUTO   | y FP32 1x2 5 1                   | y FP32 1x2 5 NaN                  | 1
-      AUTO   | y FP32 1x2 1 5                   | y FP32 1x3 1 5 0                  | 1
-      AUTO   | y FP32 1x2 1 5                   | z FP32 1x2 1 5                    | 1
-      AUTO   | y FP32 1x2 1 5                   | y FP32 1x2 1 5 & z INT64 1 3      | 0
-      AUTO   | y FP32 2 0.3 0.7                 | y FP32 2 0.1 0.9                  | 0
-      AUTO   | y FP32 2 10 20                   | y FP32 2 10.5 40                  | 0.5
-      AUTO   | y FP32 2 1.5 -2                  | y FP16 2 3e00 c000                | 0
-      AUTO   | y INT64 4 1 2 3 4                | y INT64 4 1 2 3 5                 | 0.25
-      AUTO   | y INT64 1 1 & p FP32 1 0.6       | y INT64 1 1 & p FP32 1 0.9        | 0
-      AUTO   | embedding FP32 1x2 1 1.01        | embedding FP32 1x2 2.02 2         | 0
-      AUTO   | embedding FP32 1x2 1 2           | embedding FP32 1x2 -1 2           | 1
-      AUTO   | embedding FP32 1x2 1 2           | embedding FP32 1x2 0 0            | 1
-      COSINE | y FP32 1x3 1 5 2                 | y FP32 1x3 -4 0 -1                | 1
-      LABEL  | embedding FP32 1x2 1 2           | embedding FP32 1x2 -1 2           | 0
-      LABEL  | y FP32 2x1 0.6 0.45              | y FP32 2x1 0.9 0.55               | 0.5
-      AUTO   | classification BYTES 1x2 .9:1:cat .1:0:dog | classification BYTES 1x1 .6:0:cat | 0
-      AUTO   | classification BYTES 2x1 .9:1 .8:2         | classification BYTES 2x1 .9:1 .8:3 | 0.5
-      AUTO   | d BYTES 1 [{"l":"a","s":1},{"l":"b"}] | d BYTES 1 [{"l":"b"},{"l":"a","s":2}] | 0
-      AUTO   | d BYTES 1 [{"l":"a"},{"l":"b"}]  | d BYTES 1 [{"l":"a"}]             | 1
-      AUTO   | text BYTES 1 yes                 | text BYTES 1 no                   | 1
-      """)
+          AUTO   | y FP32 1x3 1 5 2                 | y FP32 1x3 -4 0 -1                | 0
+          AUTO   | y FP32 2x2 1 5 1 5               | y FP32 2x2 1 5 5 1                | 0.5
+          AUTO   | y FP32 1x2 5 1                   | y FP32 1x2 5 NaN                  | 1
+          AUTO   | y FP32 1x2 1 5                   | y FP32 1x3 1 5 0                  | 1
+          AUTO   | y FP32 1x2 1 5                   | z FP32 1x2 1 5                    | 1
+          AUTO   | y FP32 1x2 1 5                   | y FP32 1x2 1 5 & z INT64 1 3      | 0
+          AUTO   | y FP32 2 0.3 0.7                 | y FP32 2 0.1 0.9                  | 0
+          AUTO   | y FP32 2 10 20                   | y FP32 2 10.5 40                  | 0.5
+          AUTO   | y FP32 2 1.5 -2                  | y FP16 2 3e00 c000                | 0
+          AUTO   | y INT64 4 1 2 3 4                | y INT64 4 1 2 3 5                 | 0.25
+          AUTO   | y INT64 1 1 & p FP32 1 0.6       | y INT64 1 1 & p FP32 1 0.9        | 0
+          AUTO   | embedding FP32 1x2 1 1.01        | embedding FP32 1x2 2.02 2         | 0
+          AUTO   | embedding FP32 1x2 1 2           | embedding FP32 1x2 -1 2           | 1
+          AUTO   | embedding FP32 1x2 1 2           | embedding FP32 1x2 0 0            | 1
+          COSINE | y FP32 1x3 1 5 2                 | y FP32 1x3 -4 0 -1                | 1
+          LABEL  | embedding FP32 1x2 1 2           | embedding FP32 1x2 -1 2           | 0
+          LABEL  | y FP32 2x1 0.6 0.45              | y FP32 2x1 0.9 0.55               | 0.5
+          AUTO   | classification BYTES 1x2 .9:1:cat .1:0:dog | classification BYTES 1x1 .6:0:cat | 0
+          AUTO   | classification BYTES 2x1 .9:1 .8:2         | classification BYTES 2x1 .9:1 .8:3 | 0.5
+          AUTO   | d BYTES 1 [{"l":"a","s":1},{"l":"b"}] | d BYTES 1 [{"l":"b"},{"l":"a","s":2}] | 0
+          AUTO   | d BYTES 1 [{"l":"a"},{"l":"b"}]  | d BYTES 1 [{"l":"a"}]             | 1
+          AUTO   | text BYTES 1 yes                 | text BYTES 1 no                   | 1
+          """)
   void measuresTheShareOfRowsThatDiffer(By by, String oldOutputs, String newOutputs, double share) {
     assertThat(difference(by, oldOutputs, newOutputs)).isEqualTo(share);
   }

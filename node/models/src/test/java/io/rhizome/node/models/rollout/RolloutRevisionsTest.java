@@ -33,20 +33,20 @@ final class RolloutRevisionsTest {
       delimiter = '|',
       textBlock =
           """
-      COMPLETED | to: 2; to: 2, duration: 1s                  | COMPLETED 1
-      COMPLETED | to: 2, verdict: complete; to: 2             | COMPLETED 1
-      COMPLETED | to: 2; to: 2, verdict: revert               | REVERTED 1
-      COMPLETED | to: 2; to: 3                                | RUNNING 0
-      COMPLETED | to: 2; to: 2, attempt: 2                    | RUNNING 0
-      COMPLETED | to: 2; to: 2, verdict: revert; to: 2        | RUNNING 0
-      COMPLETED | to: 2; deleted; to: 2                       | RUNNING 0
-      REVERTED  | to: 2; to: 2, duration: 1s                  | RUNNING 0
-      REVERTED  | to: 2; to: 2, approvedWave: 2               | REVERTED 1
-      REVERTED  | to: 2; to: 2, verdict: complete             | COMPLETED 1
-      RUNNING   | to: 2; to: 2, approvedWave: 2               | RUNNING 1
-      RUNNING   | to: 2; to: 2, percent: 50                   | RUNNING 0
-      RUNNING   | to: 2; to: 2, verdict: complete; to: 2      | COMPLETED 1
-      """)
+          COMPLETED | to: 2; to: 2, duration: 1s                  | COMPLETED 1
+          COMPLETED | to: 2, verdict: complete; to: 2             | COMPLETED 1
+          COMPLETED | to: 2; to: 2, verdict: revert               | REVERTED 1
+          COMPLETED | to: 2; to: 3                                | RUNNING 0
+          COMPLETED | to: 2; to: 2, attempt: 2                    | RUNNING 0
+          COMPLETED | to: 2; to: 2, verdict: revert; to: 2        | RUNNING 0
+          COMPLETED | to: 2; deleted; to: 2                       | RUNNING 0
+          REVERTED  | to: 2; to: 2, duration: 1s                  | RUNNING 0
+          REVERTED  | to: 2; to: 2, approvedWave: 2               | REVERTED 1
+          REVERTED  | to: 2; to: 2, verdict: complete             | COMPLETED 1
+          RUNNING   | to: 2; to: 2, approvedWave: 2               | RUNNING 1
+          RUNNING   | to: 2; to: 2, percent: 50                   | RUNNING 0
+          RUNNING   | to: 2; to: 2, verdict: complete; to: 2      | COMPLETED 1
+          """)
   void carriesProgressOverToALaterRevision(Phase phase, String revisions, String expected) {
     String[] specs = revisions.split("; ", -1);
     List<PolicyRecord> history = new ArrayList<>();

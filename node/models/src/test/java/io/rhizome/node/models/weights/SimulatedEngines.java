@@ -151,10 +151,8 @@ public final class SimulatedEngines {
   private List<WeightsKeeper.Listed> own() {
     return IntStream.range(0, ENGINES)
         .filter(slot -> engines.get(slot).listed != null)
-        .mapToObj(
-            slot ->
-                new WeightsKeeper.Listed(
-                    "" + slot, ModelOrigin.of(engines.get(slot).listed), false))
+        .mapToObj(slot ->
+            new WeightsKeeper.Listed("" + slot, ModelOrigin.of(engines.get(slot).listed), false))
         .toList();
   }
 

@@ -165,10 +165,9 @@ final class AlertOutbox {
       // The absolute value lets a notice leave after the clock was set back.
       return (int)
           parse(records).stream()
-              .takeWhile(
-                  notice ->
-                      Math.abs(nowMillis - notice.getTimeMillis()) >= notice.getDelayMillis()
-                          && ids.add(AlertTracker.idOf(notice.getAlert())))
+              .takeWhile(notice ->
+                  Math.abs(nowMillis - notice.getTimeMillis()) >= notice.getDelayMillis()
+                      && ids.add(AlertTracker.idOf(notice.getAlert())))
               .count();
     }
 

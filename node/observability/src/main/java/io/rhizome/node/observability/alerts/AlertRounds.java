@@ -226,10 +226,9 @@ final class AlertRounds {
       return findings;
     }
 
-    own.forEach(
-        (problem, heldMillis) ->
-            findings.addProblem(
-                new Observation(problem, Observation.Source.OWN_VIEW, now, heldMillis)));
+    own.forEach((problem, heldMillis) ->
+        findings.addProblem(
+            new Observation(problem, Observation.Source.OWN_VIEW, now, heldMillis)));
     // A leaf reads its own disk. The summary of its region lies across its metered link.
     ReportQuery.Builder home =
         view.isLeaf(node.site()) && view.rankInRegion(self, region) == ReportOwners.Rank.NONE

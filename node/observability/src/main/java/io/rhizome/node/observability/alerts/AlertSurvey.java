@@ -38,11 +38,8 @@ final class AlertSurvey {
     if (!policy.rules().isEmpty()) {
       owners
           .regions()
-          .forEach(
-              region ->
-                  owners
-                      .ofRegion(region)
-                      .forEach(owner -> answers.put(owner, ask.apply(owner.id()))));
+          .forEach(region ->
+              owners.ofRegion(region).forEach(owner -> answers.put(owner, ask.apply(owner.id()))));
     }
     return CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
         .handle((done, someFailed) -> merge(policy, answers, nowMillis));
@@ -56,14 +53,13 @@ final class AlertSurvey {
         ListAlertsResponse.newBuilder().addAllSilences(policy.silencesAt(nowMillis));
     policy.receivers().forEach(receiver -> list.addReceivers(receiver.name()));
     AlertState.Builder all = AlertState.newBuilder();
-    answers.forEach(
-        (owner, answer) -> {
-          if (answer.isCompletedExceptionally()) {
-            list.addMissing(owner.name());
-          } else {
-            all.mergeFrom(answer.join());
-          }
-        });
+    answers.forEach((owner, answer) -> {
+      if (answer.isCompletedExceptionally()) {
+        list.addMissing(owner.name());
+      } else {
+        all.mergeFrom(answer.join());
+      }
+    });
     List<AlertDelivery> told =
         all.getDeliveriesList().stream()
             .collect(

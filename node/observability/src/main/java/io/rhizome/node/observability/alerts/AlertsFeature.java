@@ -136,12 +136,11 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
                     : runtime.orTimeout(
                         ask(owner, GetAlertStateRequest.getDefaultInstance()), FIRING_LIMIT),
             runtime.wallMillis())
-        .thenApply(
-            list ->
-                list.getAlertsList().stream()
-                    .filter(AlertInfo::getFiring)
-                    .map(alert -> Problem.fromMessage(alert.getProblem()))
-                    .toList());
+        .thenApply(list ->
+            list.getAlertsList().stream()
+                .filter(AlertInfo::getFiring)
+                .map(alert -> Problem.fromMessage(alert.getProblem()))
+                .toList());
   }
 
   /** Raises the alerts that select what a pipeline has seen. Thread-safe; does not block. */
@@ -199,16 +198,15 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
       Optional.ofNullable(rounds.outboxes().get(receiver.name()))
           .flatMap(AlertOutbox::failure)
           .or(() -> missingSecret(receiver))
-          .ifPresent(
-              reason ->
-                  failing.add(
-                      ProblemKind.RECEIVER_FAILING.of(
-                          receiver.name(),
-                          self.site(),
-                          "%s cannot send alerts to receiver %s: %s"
-                              .formatted(self.name(), receiver.name(), reason),
-                          "try it with `rhizome alert test %s --on %s`"
-                              .formatted(receiver.name(), self.name()))));
+          .ifPresent(reason ->
+              failing.add(
+                  ProblemKind.RECEIVER_FAILING.of(
+                      receiver.name(),
+                      self.site(),
+                      "%s cannot send alerts to receiver %s: %s"
+                          .formatted(self.name(), receiver.name(), reason),
+                      "try it with `rhizome alert test %s --on %s`"
+                          .formatted(receiver.name(), self.name()))));
     }
     failingReceivers = List.copyOf(failing);
   }

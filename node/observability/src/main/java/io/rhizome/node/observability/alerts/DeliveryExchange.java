@@ -76,15 +76,13 @@ final class DeliveryExchange {
         .flatMap(alert -> owners.senders(self, alert))
         .distinct()
         .filter(peer -> !peer.equals(self) && !silentMillis.containsKey(peer))
-        .map(
-            peer ->
-                peers
-                    .apply(peer, request)
-                    .exceptionally(
-                        error -> {
-                          silentMillis.put(peer, nowMillis);
-                          return AlertState.getDefaultInstance();
-                        }))
+        .map(peer ->
+            peers
+                .apply(peer, request)
+                .exceptionally(error -> {
+                  silentMillis.put(peer, nowMillis);
+                  return AlertState.getDefaultInstance();
+                }))
         .toList()
         .forEach(answer -> log.merge(answer.join().getDeliveriesList()));
   }
@@ -113,17 +111,15 @@ final class DeliveryExchange {
   /** Passes the deliveries of this node and of absent ones to the heirs that lack them. */
   void share(AlertOwners owners, long nowMillis) {
     beginCalls(owners, nowMillis)
-        .forEach(
-            (peer, deliveries) -> {
-              GetAlertStateRequest request =
-                  GetAlertStateRequest.newBuilder()
-                      .addAllShared(deliveries)
-                      .addAllDeliveriesOf(
-                          deliveries.stream().map(AlertDelivery::getAlertId).toList())
-                      .build();
-              var unused =
-                  peers.apply(peer, request).thenAccept(known -> onShared(peer, deliveries, known));
-            });
+        .forEach((peer, deliveries) -> {
+          GetAlertStateRequest request =
+              GetAlertStateRequest.newBuilder()
+                  .addAllShared(deliveries)
+                  .addAllDeliveriesOf(deliveries.stream().map(AlertDelivery::getAlertId).toList())
+                  .build();
+          var unused =
+              peers.apply(peer, request).thenAccept(known -> onShared(peer, deliveries, known));
+        });
   }
 
   private synchronized Map<NodeId, List<AlertDelivery>> beginCalls(
@@ -131,9 +127,8 @@ final class DeliveryExchange {
     List<AlertDelivery> current =
         log.entries().stream()
             .filter(last -> log.isOwn(last) || DeliveryLog.lacksSender(last, owners::isPresent))
-            .filter(
-                last ->
-                    !last.getResolved() || nowMillis - last.getTakenMillis() < RESOLUTION_MILLIS)
+            .filter(last ->
+                !last.getResolved() || nowMillis - last.getTakenMillis() < RESOLUTION_MILLIS)
             .toList();
     holders.keySet().retainAll(new HashSet<>(current));
     calledMillis.values().removeIf(called -> Math.abs(nowMillis - called) >= RETRY_MILLIS);

@@ -28,13 +28,12 @@ record ReceiverProbe(
     AlertReceiver receiver =
         policy
             .receiver(name)
-            .orElseThrow(
-                () ->
-                    Status.NOT_FOUND
-                        .withDescription(
-                            "there is no such receiver; policy has "
-                                + policy.receivers().stream().map(AlertReceiver::name).toList())
-                        .asRuntimeException());
+            .orElseThrow(() ->
+                Status.NOT_FOUND
+                    .withDescription(
+                        "there is no such receiver; policy has "
+                            + policy.receivers().stream().map(AlertReceiver::name).toList())
+                    .asRuntimeException());
     Problem test =
         new Problem(
             "test",

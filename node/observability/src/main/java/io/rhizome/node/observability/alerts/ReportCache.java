@@ -53,11 +53,10 @@ final class ReportCache {
       CompletableFuture<ReportAnswer> next =
           reports
               .read(query.toBuilder().setFromMillis(to - windowMillis).setToMillis(to).build())
-              .exceptionally(
-                  error -> {
-                    log.debug("alerts lack reports", error);
-                    return ReportAnswer.getDefaultInstance();
-                  });
+              .exceptionally(error -> {
+                log.debug("alerts lack reports", error);
+                return ReportAnswer.getDefaultInstance();
+              });
       entry =
           new Entry(
               nowMillis, next, entry == null ? ReportAnswer.getDefaultInstance() : entry.newest());

@@ -136,13 +136,12 @@ final class LoadRamp {
           : Optional.of(limit.setPart("refusals").build());
     }
     return PARTS.stream()
-        .map(
-            part ->
-                limit
-                    .setPart(part.getKey())
-                    .setFromMicros(part.getValue().applyAsLong(best))
-                    .setToMicros(part.getValue().applyAsLong(worst))
-                    .build())
+        .map(part ->
+            limit
+                .setPart(part.getKey())
+                .setFromMicros(part.getValue().applyAsLong(best))
+                .setToMicros(part.getValue().applyAsLong(worst))
+                .build())
         .max(Comparator.comparingLong(part -> part.getToMicros() - part.getFromMicros()));
   }
 

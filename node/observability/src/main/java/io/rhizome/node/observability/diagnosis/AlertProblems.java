@@ -22,10 +22,9 @@ final class AlertProblems {
     firing.forEach(alert -> worst.merge(alert.key(), alert, AlertProblems::worse));
     return Stream.concat(
             problems.stream()
-                .map(
-                    problem ->
-                        problem.withSeverity(
-                            worse(problem, worst.getOrDefault(problem.key(), problem)).severity())),
+                .map(problem ->
+                    problem.withSeverity(
+                        worse(problem, worst.getOrDefault(problem.key(), problem)).severity())),
             worst.values().stream().filter(alert -> ONLY_IN_ALERTS.contains(alert.kind())))
         .sorted(Comparator.comparing(Problem::severity).reversed())
         .toList();

@@ -23,14 +23,12 @@ final class ProblemPage {
   static ListProblemsResponse of(ListProblemsResponse all, ListProblemsRequest request) {
     List<ProblemInfo> problems =
         all.getProblemsList().stream()
-            .filter(
-                problem ->
-                    request.getKind().isEmpty() || problem.getKind().equals(request.getKind()))
-            .filter(
-                problem ->
-                    request.getSite().isEmpty()
-                        || problem.getSite().isEmpty()
-                        || problem.getSite().equals(request.getSite()))
+            .filter(problem ->
+                request.getKind().isEmpty() || problem.getKind().equals(request.getKind()))
+            .filter(problem ->
+                request.getSite().isEmpty()
+                    || problem.getSite().isEmpty()
+                    || problem.getSite().equals(request.getSite()))
             .toList();
     List<ProblemInfo> entries =
         request.getSummary() && request.getKind().isEmpty() ? group(problems) : problems;

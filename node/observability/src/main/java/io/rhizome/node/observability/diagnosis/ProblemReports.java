@@ -151,9 +151,8 @@ final class ProblemReports {
 
   private CompletableFuture<ReportAnswer> live(ReportQuery.Builder query) {
     return read(query.setLive(true))
-        .thenApply(
-            answer ->
-                answer.toBuilder().clearMissing().addAllMissing(openGaps(answer).toList()).build());
+        .thenApply(answer ->
+            answer.toBuilder().clearMissing().addAllMissing(openGaps(answer).toList()).build());
   }
 
   private CompletableFuture<ReportAnswer> read(ReportQuery.Builder query) {

@@ -51,13 +51,12 @@ public final class ProblemTimer {
       holding.put(key, next);
       heldMillis.put(problem, next.heldMillis());
     }
-    open.forEach(
-        (key, last) -> {
-          if (!holding.containsKey(key) && !last.problem().isSeenByAll()) {
-            ended.merge(
-                key, last, BinaryOperator.maxBy(Comparator.comparingLong(Occurrence::heldNanos)));
-          }
-        });
+    open.forEach((key, last) -> {
+      if (!holding.containsKey(key) && !last.problem().isSeenByAll()) {
+        ended.merge(
+            key, last, BinaryOperator.maxBy(Comparator.comparingLong(Occurrence::heldNanos)));
+      }
+    });
     open = holding;
     return heldMillis;
   }

@@ -123,9 +123,8 @@ public final class SitePresence {
   List<Problem> blameRelays(List<Problem> problems, Map<String, String> lostRelays) {
     Map<String, Problem> byRelay = new HashMap<>();
     problems.stream()
-        .filter(
-            problem ->
-                problem.is(ProblemKind.WAY_ENDS) && lostRelays.containsValue(problem.subject()))
+        .filter(problem ->
+            problem.is(ProblemKind.WAY_ENDS) && lostRelays.containsValue(problem.subject()))
         .forEach(problem -> byRelay.put(problem.subject(), problem));
     if (byRelay.isEmpty()) {
       return problems;
@@ -137,15 +136,14 @@ public final class SitePresence {
       listed.removeIf(problem -> problem.is(ProblemKind.SITE_CUT_OFF));
       absent.forEach(site -> listed.add(describeAbsent(site)));
     }
-    listed.replaceAll(
-        problem -> {
-          List<String> away = absentNodesOf(problem);
-          Problem cause =
-              !away.isEmpty() && lostRelays.keySet().containsAll(away)
-                  ? byRelay.get(lostRelays.get(away.get(0)))
-                  : null;
-          return cause == null ? problem : asEffectOf(cause, problem);
-        });
+    listed.replaceAll(problem -> {
+      List<String> away = absentNodesOf(problem);
+      Problem cause =
+          !away.isEmpty() && lostRelays.keySet().containsAll(away)
+              ? byRelay.get(lostRelays.get(away.get(0)))
+              : null;
+      return cause == null ? problem : asEffectOf(cause, problem);
+    });
     return ReportedProblems.merge(listed, List.of(), this);
   }
 

@@ -13,12 +13,11 @@ public final class DriftEndpoints {
   public static void add(AdminRoutes routes, DriftServiceGrpc.AsyncService service) {
     routes.adminGet(
         "drift",
-        routes.observe(
-            query ->
-                routes.call(
-                    service::listDrift,
-                    DriftQuery.newBuilder()
-                        .setModel(new RequestFields(query, "model").text("model"))
-                        .build())));
+        routes.observe(query ->
+            routes.call(
+                service::listDrift,
+                DriftQuery.newBuilder()
+                    .setModel(new RequestFields(query, "model").text("model"))
+                    .build())));
   }
 }

@@ -90,13 +90,12 @@ public final class DriftFeature implements Feature {
     long now = runtime.wallMillis();
     scored()
         .filter(status -> Math.abs(now - status.getUpdatedMillis()) < REPORTED_MILLIS)
-        .forEach(
-            status ->
-                report
-                    .addDriftScoresBuilder()
-                    .setSubject(status.getSubject())
-                    .setSite(status.getSite())
-                    .setScore(status.getScore()));
+        .forEach(status ->
+            report
+                .addDriftScoresBuilder()
+                .setSubject(status.getSubject())
+                .setSite(status.getSite())
+                .setScore(status.getScore()));
   }
 
   private Stream<DriftStatus> scored() {
@@ -163,22 +162,21 @@ public final class DriftFeature implements Feature {
                   .name("rhizome_drift_score")
                   .help("Drift at the site whose first owner this node is; above 1 is drift");
           scored()
-              .forEach(
-                  status ->
-                      gauge.dataPoint(
-                          GaugeSnapshot.GaugeDataPointSnapshot.builder()
-                              .value(status.getScore())
-                              .labels(
-                                  Labels.of(
-                                      "model",
-                                      status.getSubject().getModel(),
-                                      "version",
-                                      Long.toString(status.getSubject().getVersion()),
-                                      "of",
-                                      sideOf(status.getSubject()),
-                                      "site",
-                                      status.getSite()))
-                              .build()));
+              .forEach(status ->
+                  gauge.dataPoint(
+                      GaugeSnapshot.GaugeDataPointSnapshot.builder()
+                          .value(status.getScore())
+                          .labels(
+                              Labels.of(
+                                  "model",
+                                  status.getSubject().getModel(),
+                                  "version",
+                                  Long.toString(status.getSubject().getVersion()),
+                                  "of",
+                                  sideOf(status.getSubject()),
+                                  "site",
+                                  status.getSite()))
+                          .build()));
           return gauge.build();
         };
     registry.getPrometheusRegistry().register(scores);

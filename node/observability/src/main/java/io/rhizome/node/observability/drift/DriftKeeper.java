@@ -92,12 +92,11 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
   void onReports(List<Report> ofNodes) {
     if (ofNodes.stream().anyMatch(report -> report.getDriftSamplesCount() > 0)
         && waitingMinutes.tryAcquire()) {
-      thread.execute(
-          () -> {
-            waitingMinutes.release();
-            drift.onReports(ofNodes, runtime.wallMillis());
-            publish();
-          });
+      thread.execute(() -> {
+        waitingMinutes.release();
+        drift.onReports(ofNodes, runtime.wallMillis());
+        publish();
+      });
     }
   }
 
@@ -178,16 +177,15 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
    */
   List<DriftStatus> statuses(boolean atSite) {
     return statuses.stream()
-        .map(
-            status -> {
-              boolean withheld =
-                  !atSite
-                      && (status.getWithheld()
-                          || routing.hasLocationRules(status.getSubject().getModel()));
-              return (withheld ? status.toBuilder().clearFeatures() : status.toBuilder())
-                  .setWithheld(withheld)
-                  .build();
-            })
+        .map(status -> {
+          boolean withheld =
+              !atSite
+                  && (status.getWithheld()
+                      || routing.hasLocationRules(status.getSubject().getModel()));
+          return (withheld ? status.toBuilder().clearFeatures() : status.toBuilder())
+              .setWithheld(withheld)
+              .build();
+        })
         .toList();
   }
 
@@ -203,15 +201,13 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
     return DriftAnswer.newBuilder()
         .addAllStatuses(
             statuses(reports.maySeeSamples(caller)).stream()
-                .filter(
-                    status ->
-                        query.getModel().isEmpty()
-                            || query.getModel().equals(status.getSubject().getModel()))
-                .map(
-                    status ->
-                        rights.mayRead(caller, status.getSubject().getModel())
-                            ? status
-                            : status.toBuilder().clearFeatures().setWithheld(true).build())
+                .filter(status ->
+                    query.getModel().isEmpty()
+                        || query.getModel().equals(status.getSubject().getModel()))
+                .map(status ->
+                    rights.mayRead(caller, status.getSubject().getModel())
+                        ? status
+                        : status.toBuilder().clearFeatures().setWithheld(true).build())
                 .toList())
         .build();
   }
@@ -229,33 +225,31 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
 
   /** Applies an operator's command. Completes once it is on disk. */
   CompletableFuture<DriftAnswer> change(DatedReferenceChange command) {
-    return thread.submit(
-        () -> {
-          ReferenceChange change = command.getChange();
-          // Samples from before a command are ignored, so a future date would end the watch.
-          long timeMillis = Math.min(command.getTimeMillis(), runtime.wallMillis());
-          List<DriftSubject> replaced =
-              drift.change(change, routing.hasLocationRules(change.getModel()), timeMillis);
-          try {
-            save();
-          } catch (IOException e) {
-            throw Status.INTERNAL.withDescription(e.getMessage()).withCause(e).asRuntimeException();
-          }
-          return DriftAnswer.newBuilder()
-              .addAllStatuses(
-                  statuses(false).stream()
-                      .filter(status -> replaced.contains(status.getSubject()))
-                      .toList())
-              .build();
-        });
+    return thread.submit(() -> {
+      ReferenceChange change = command.getChange();
+      // Samples from before a command are ignored, so a future date would end the watch.
+      long timeMillis = Math.min(command.getTimeMillis(), runtime.wallMillis());
+      List<DriftSubject> replaced =
+          drift.change(change, routing.hasLocationRules(change.getModel()), timeMillis);
+      try {
+        save();
+      } catch (IOException e) {
+        throw Status.INTERNAL.withDescription(e.getMessage()).withCause(e).asRuntimeException();
+      }
+      return DriftAnswer.newBuilder()
+          .addAllStatuses(
+              statuses(false).stream()
+                  .filter(status -> replaced.contains(status.getSubject()))
+                  .toList())
+          .build();
+    });
   }
 
   CompletableFuture<DetectorStates> copyFor(NodeId caller, DetectorStates stamps) {
-    return thread.submit(
-        () ->
-            reports.maySeeSamples(caller)
-                ? drift.superseding(stamps, runtime.wallMillis())
-                : DetectorStates.getDefaultInstance());
+    return thread.submit(() ->
+        reports.maySeeSamples(caller)
+            ? drift.superseding(stamps, runtime.wallMillis())
+            : DetectorStates.getDefaultInstance());
   }
 
   @Override

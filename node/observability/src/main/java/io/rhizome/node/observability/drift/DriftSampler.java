@@ -83,9 +83,8 @@ final class DriftSampler implements TrafficSampler {
         () -> {
           FeatureSums sums = sumsOf(request, 0, false);
           ImageTraits.of(frame.image())
-              .forEach(
-                  (trait, value) ->
-                      sums.addNumber(CameraFeatures.name(frame.camera(), trait), value));
+              .forEach((trait, value) ->
+                  sums.addNumber(CameraFeatures.name(frame.camera(), trait), value));
         });
   }
 
@@ -120,22 +119,21 @@ final class DriftSampler implements TrafficSampler {
     if (!room.tryAcquire(bytes + OVERHEAD_BYTES)) {
       return;
     }
-    thread.execute(
-        () -> {
-          long began = cpuNanos();
-          try {
-            synchronized (outbox) {
-              reading.run();
-            }
-          } catch (IOException | MalformedException | RuntimeException e) {
-            // An attached engine may accept or answer anything. The message may quote a client's
-            // data.
-            log.debug("a sample for drift is unreadable: {}", e.getClass().getName());
-          } finally {
-            room.release(bytes + OVERHEAD_BYTES);
-            budget.chargeWork(cpuNanos() - began, runtime.nanos());
-          }
-        });
+    thread.execute(() -> {
+      long began = cpuNanos();
+      try {
+        synchronized (outbox) {
+          reading.run();
+        }
+      } catch (IOException | MalformedException | RuntimeException e) {
+        // An attached engine may accept or answer anything. The message may quote a client's
+        // data.
+        log.debug("a sample for drift is unreadable: {}", e.getClass().getName());
+      } finally {
+        room.release(bytes + OVERHEAD_BYTES);
+        budget.chargeWork(cpuNanos() - began, runtime.nanos());
+      }
+    });
   }
 
   /** The CPU time of this thread. A clock would also charge the time for which others ran. */

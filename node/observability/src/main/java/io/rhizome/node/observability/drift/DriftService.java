@@ -127,16 +127,15 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
             change.hasSite() ? change.getSite() : null,
             owners -> {
               Map<NodeId, CompletableFuture<DriftAnswer>> calls = new HashMap<>();
-              owners.forEach(
-                  owner ->
-                      calls.put(
+              owners.forEach(owner ->
+                  calls.put(
+                      owner,
+                      change(
                           owner,
-                          change(
-                              owner,
-                              command,
-                              hasData
-                                  ? List.of(change.getModel(), command.getChange().getModel())
-                                  : List.of())));
+                          command,
+                          hasData
+                              ? List.of(change.getModel(), command.getChange().getModel())
+                              : List.of())));
               return CompletableFuture.allOf(calls.values().toArray(CompletableFuture<?>[]::new))
                   .handle((done, oneFailed) -> owners)
                   .thenCompose(ended -> firstAnswer(ended, calls::get));

@@ -33,12 +33,11 @@ final class UnwatchedSamples {
     return owners.get().stream()
         .findFirst()
         .filter(owner -> !maySee.test(owner.id()))
-        .map(
-            owner ->
-                ProblemKind.DRIFT_UNWATCHED.ofThisNode(
-                    "drift is not watched in this node's requests, because node %s, which owns the site's reports, may not see their samples"
-                        .formatted(owner.name()),
-                    "give node %s this node's rights (`rhizome node rights`), zone and security level, or set `telemetry.drift: false` on this node"
-                        .formatted(owner.name())));
+        .map(owner ->
+            ProblemKind.DRIFT_UNWATCHED.ofThisNode(
+                "drift is not watched in this node's requests, because node %s, which owns the site's reports, may not see their samples"
+                    .formatted(owner.name()),
+                "give node %s this node's rights (`rhizome node rights`), zone and security level, or set `telemetry.drift: false` on this node"
+                    .formatted(owner.name())));
   }
 }

@@ -39,12 +39,10 @@ public record ActivitySampler(
     Map<ModelKey, ActivitySample.Model> requests = new TreeMap<>();
     counters
         .models()
-        .forEach(
-            (key, model) ->
-                requests.put(
-                    key,
-                    new ActivitySample.Model(
-                        model.succeeded(), model.failed(), model.requestNanos())));
+        .forEach((key, model) ->
+            requests.put(
+                key,
+                new ActivitySample.Model(model.succeeded(), model.failed(), model.requestNanos())));
     return new ActivitySample(gauges.build(), counters.failedClients(), links, requests);
   }
 

@@ -109,9 +109,8 @@ final class LiveReports {
   private CompletableFuture<LiveReport> askSite(String site, ReportOwners now, boolean all) {
     return now.ofSite(site).stream()
         .findFirst()
-        .map(
-            owner ->
-                source.ofSite(owner, all).exceptionallyCompose(ownerFailed -> collect(site, all)))
+        .map(owner ->
+            source.ofSite(owner, all).exceptionallyCompose(ownerFailed -> collect(site, all)))
         .orElseGet(() -> collect(site, all));
   }
 
@@ -206,10 +205,9 @@ final class LiveReports {
             .forEach(mesh::addReports);
         answer.getNodesList().stream()
             .filter(node -> ids.contains(node.getId()))
-            .forEach(
-                node ->
-                    mesh.addNodes(
-                        node.toBuilder().setAgeMillis(node.getAgeMillis() + last.ageMillis())));
+            .forEach(node ->
+                mesh.addNodes(
+                    node.toBuilder().setAgeMillis(node.getAgeMillis() + last.ageMillis())));
       }
     }
     return mesh.build();

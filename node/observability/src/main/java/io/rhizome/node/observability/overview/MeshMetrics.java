@@ -72,10 +72,9 @@ final class MeshMetrics {
     for (String site : owners.sites()) {
       gauges.addPresence(site, owners, sites.getOrDefault(site, Report.getDefaultInstance()));
     }
-    regions.forEach(
-        (region, sum) ->
-            gauges.addDurations(
-                "region", Tags.of("region", region), ReportSum.withQuantiles(sum.toReport(""))));
+    regions.forEach((region, sum) ->
+        gauges.addDurations(
+            "region", Tags.of("region", region), ReportSum.withQuantiles(sum.toReport(""))));
     gauges.addDurations("mesh", Tags.empty(), answer.getTotal());
     return gauges.scrape();
   }
@@ -162,13 +161,12 @@ final class MeshMetrics {
     private void addModel(Tags tags, ModelReport model, double seconds) {
       Map<String, Long> outcomes = new HashMap<>(model.getFailedMap());
       outcomes.put("ok", model.getSucceeded());
-      outcomes.forEach(
-          (outcome, count) ->
-              add(
-                  "site_requests_per_second",
-                  "Requests that entered at the site",
-                  tags.and("outcome", outcome),
-                  count / seconds));
+      outcomes.forEach((outcome, count) ->
+          add(
+              "site_requests_per_second",
+              "Requests that entered at the site",
+              tags.and("outcome", outcome),
+              count / seconds));
       if (model.getInputTokens() + model.getOutputTokens() > 0) {
         String help = "Tokens of language models";
         add(
@@ -210,12 +208,11 @@ final class MeshMetrics {
 
     String scrape() {
       PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-      values.forEach(
-          (series, value) ->
-              Gauge.builder(series.name(), () -> value)
-                  .description(series.help())
-                  .tags(series.tags())
-                  .register(registry));
+      values.forEach((series, value) ->
+          Gauge.builder(series.name(), () -> value)
+              .description(series.help())
+              .tags(series.tags())
+              .register(registry));
       String text = registry.scrape();
       registry.close();
       return text;

@@ -121,13 +121,12 @@ public final class MinuteReporter {
     report.clearLinks().addAllLinks(used).addAllLinks(roundTrips(site, used));
     executor
         .gpus()
-        .forEach(
-            gpu ->
-                report
-                    .setGpuMemoryUsedBytes(
-                        report.getGpuMemoryUsedBytes() + Math.max(0, gpu.usedBytes()))
-                    .setGpuMemoryTotalBytes(
-                        report.getGpuMemoryTotalBytes() + Math.max(0, gpu.totalBytes())));
+        .forEach(gpu ->
+            report
+                .setGpuMemoryUsedBytes(
+                    report.getGpuMemoryUsedBytes() + Math.max(0, gpu.usedBytes()))
+                .setGpuMemoryTotalBytes(
+                    report.getGpuMemoryTotalBytes() + Math.max(0, gpu.totalBytes())));
     report.setSite(site).setNodeMinutes(1).setExpectedNodeMinutes(1).setReportedMinutes(1);
     return new ReportSum()
         .add(report.build())
@@ -163,11 +162,10 @@ public final class MinuteReporter {
         .filter(nanos -> nanos > 0)
         .min(Comparator.naturalOrder())
         .stream()
-        .map(
-            nanos -> {
-              Latencies sample = new Latencies();
-              sample.add(nanos);
-              return LinkReport.newBuilder().setTo(other).setRoundTrip(sample.toBuckets()).build();
-            });
+        .map(nanos -> {
+          Latencies sample = new Latencies();
+          sample.add(nanos);
+          return LinkReport.newBuilder().setTo(other).setRoundTrip(sample.toBuckets()).build();
+        });
   }
 }

@@ -53,10 +53,9 @@ final class Outages {
     List<Outage> ofSites = all.stream().filter(each -> each.getLevel().equals(SITE)).toList();
     return Lists.reverse(
         all.stream()
-            .filter(
-                each ->
-                    each.getLevel().equals(SITE)
-                        || ofSites.stream().noneMatch(site -> covers(site, each)))
+            .filter(each ->
+                each.getLevel().equals(SITE)
+                    || ofSites.stream().noneMatch(site -> covers(site, each)))
             .toList());
   }
 

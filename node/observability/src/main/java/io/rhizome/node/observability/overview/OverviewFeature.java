@@ -144,14 +144,13 @@ public final class OverviewFeature implements Feature {
     return driver
         .diskFailure()
         .filter(failure -> state.failure().isEmpty())
-        .map(
-            failure ->
-                ProblemKind.DISK_FULL.of(
-                    self.name() + " history",
-                    self.site(),
-                    "node %s cannot keep its history on disk: %s"
-                        .formatted(self.name(), failure.getMessage()),
-                    "free space on the disk of %s, or make it writable".formatted(directory)));
+        .map(failure ->
+            ProblemKind.DISK_FULL.of(
+                self.name() + " history",
+                self.site(),
+                "node %s cannot keep its history on disk: %s"
+                    .formatted(self.name(), failure.getMessage()),
+                "free space on the disk of %s, or make it writable".formatted(directory)));
   }
 
   @Override

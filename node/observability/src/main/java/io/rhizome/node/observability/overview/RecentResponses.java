@@ -79,12 +79,11 @@ final class RecentResponses<K, V> {
           .filter(entry -> entry != null)
           .forEach(entry -> calls.add(entry.call));
     }
-    begun.forEach(
-        (key, entry) -> {
-          var unused =
-              call.apply(key)
-                  .whenComplete((value, failure) -> store(entry, value, failure).complete(null));
-        });
+    begun.forEach((key, entry) -> {
+      var unused =
+          call.apply(key)
+              .whenComplete((value, failure) -> store(entry, value, failure).complete(null));
+    });
     return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new));
   }
 

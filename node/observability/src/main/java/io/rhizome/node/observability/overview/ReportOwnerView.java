@@ -93,16 +93,12 @@ public final class ReportOwnerView implements Supplier<ReportOwners> {
   /** Returns the nodes whose rights do not cover those of all nodes of their site. */
   static Set<NodeId> narrowAmong(List<ReportingNode> nodes, Function<NodeId, NodeRights> rights) {
     Map<String, Set<NodeRights>> bySite = new HashMap<>();
-    nodes.forEach(
-        each ->
-            bySite
-                .computeIfAbsent(each.site(), first -> new HashSet<>())
-                .add(rights.apply(each.id())));
+    nodes.forEach(each ->
+        bySite.computeIfAbsent(each.site(), first -> new HashSet<>()).add(rights.apply(each.id())));
     return nodes.stream()
-        .filter(
-            each ->
-                !bySite.getOrDefault(each.site(), Set.of()).stream()
-                    .allMatch(rights.apply(each.id())::covers))
+        .filter(each ->
+            !bySite.getOrDefault(each.site(), Set.of()).stream()
+                .allMatch(rights.apply(each.id())::covers))
         .map(ReportingNode::id)
         .collect(Collectors.toUnmodifiableSet());
   }

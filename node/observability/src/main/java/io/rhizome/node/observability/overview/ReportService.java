@@ -59,11 +59,10 @@ final class ReportService extends ReportServiceGrpc.ReportServiceImplBase {
                     reports.events(query.toBuilder().setKind("node").build()),
                     (ofSites, ofNodes) -> ofSites.toBuilder().mergeFrom(ofNodes).build())
             : CompletableFuture.completedFuture(answer);
-    return evidence.thenApply(
-        all ->
-            answer.toBuilder()
-                .addAllOutages(Outages.of(all.getEventsList(), reports.owners()))
-                .build());
+    return evidence.thenApply(all ->
+        answer.toBuilder()
+            .addAllOutages(Outages.of(all.getEventsList(), reports.owners()))
+            .build());
   }
 
   private <T> CompletableFuture<T> limited(Supplier<CompletableFuture<T>> query) {
@@ -79,15 +78,14 @@ final class ReportService extends ReportServiceGrpc.ReportServiceImplBase {
   /** Ends a call with the outcome of a query. */
   static <T> void answer(CompletableFuture<T> query, StreamObserver<T> observer) {
     var unused =
-        query.whenComplete(
-            (answer, failure) -> {
-              if (failure == null) {
-                observer.onNext(answer);
-                observer.onCompleted();
-              } else {
-                observer.onError(statusOf(failure).asRuntimeException());
-              }
-            });
+        query.whenComplete((answer, failure) -> {
+          if (failure == null) {
+            observer.onNext(answer);
+            observer.onCompleted();
+          } else {
+            observer.onError(statusOf(failure).asRuntimeException());
+          }
+        });
   }
 
   private static Status statusOf(Throwable failure) {

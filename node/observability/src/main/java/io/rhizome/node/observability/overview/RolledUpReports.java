@@ -37,9 +37,8 @@ record RolledUpReports(
   private <T> CompletableFuture<T> withReader(Function<ReportReader, CompletableFuture<T>> read) {
     ReportReader.Holders asked = holders.forQuery();
     return CompletableFuture.completedFuture(holders.self().id())
-        .thenApply(
-            self ->
-                new ReportReader(self, view.get(), asked, holders.runtime().wallMillis(), blocking))
+        .thenApply(self ->
+            new ReportReader(self, view.get(), asked, holders.runtime().wallMillis(), blocking))
         .thenCompose(read);
   }
 

@@ -146,15 +146,14 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   }
 
   private <T> CompletableFuture<T> submit(Supplier<T> query) {
-    return thread.submit(
-        () -> {
-          try {
-            return query.get();
-          } catch (UncheckedIOException e) {
-            reopenAfter(e);
-            throw e;
-          }
-        });
+    return thread.submit(() -> {
+      try {
+        return query.get();
+      } catch (UncheckedIOException e) {
+        reopenAfter(e);
+        throw e;
+      }
+    });
   }
 
   /**
@@ -192,39 +191,34 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
                 pull.request().toBuilder().setWallMillis(runtime.wallMillis()).build(),
                 PeerCalls.within(PULL_TIMEOUT));
     var unused =
-        call.whenComplete(
-            (page, failure) ->
-                thread.execute(
-                    () -> {
-                      if (failure == null) {
-                        if (page.hasWallMillis()) {
-                          compareClock(pull.peer(), page.getWallMillis());
-                        }
-                        rollups.onPage(pull, page, runtime.wallMillis());
-                      } else {
-                        log.debug(
-                            "cannot pull reports from {}: {}",
-                            pull.peer().shortName(),
-                            failure.toString());
-                        rollups.onFailure(pull, runtime.wallMillis());
-                      }
-                    }));
+        call.whenComplete((page, failure) ->
+            thread.execute(() -> {
+              if (failure == null) {
+                if (page.hasWallMillis()) {
+                  compareClock(pull.peer(), page.getWallMillis());
+                }
+                rollups.onPage(pull, page, runtime.wallMillis());
+              } else {
+                log.debug(
+                    "cannot pull reports from {}: {}", pull.peer().shortName(), failure.toString());
+                rollups.onFailure(pull, runtime.wallMillis());
+              }
+            }));
   }
 
   CompletableFuture<FeedPage> answer(NodeId caller, PullRequest request) {
     if (request.hasWallMillis()) {
       compareClock(caller, request.getWallMillis());
     }
-    return submit(
-        () -> {
-          FeedPage.Builder page = opened().rollups().onPull(caller, request).toBuilder();
-          if (!view.maySeeSamples(caller)) {
-            page.getRecordsBuilderList().stream()
-                .filter(HistoryRecord.Builder::getOfNode)
-                .forEach(record -> record.getReportBuilder().clearDriftSamples());
-          }
-          return page.setWallMillis(runtime.wallMillis()).build();
-        });
+    return submit(() -> {
+      FeedPage.Builder page = opened().rollups().onPull(caller, request).toBuilder();
+      if (!view.maySeeSamples(caller)) {
+        page.getRecordsBuilderList().stream()
+            .filter(HistoryRecord.Builder::getOfNode)
+            .forEach(record -> record.getReportBuilder().clearDriftSamples());
+      }
+      return page.setWallMillis(runtime.wallMillis()).build();
+    });
   }
 
   private void compareClock(NodeId peer, long peerMillis) {
@@ -246,25 +240,22 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
    * @param recent the latest reports of this site's nodes, by minute and id prefix
    */
   CompletableFuture<ReportAnswer> read(HistoryQuery query, Map<Long, Map<Long, Report>> recent) {
-    return submit(
-        () -> {
-          Map<Long, Report> live = new HashMap<>();
-          recent.forEach(
-              (minute, reports) ->
-                  opened()
-                      .rollups()
-                      .preview(minute, reports)
-                      .ifPresent(report -> live.put(minute, report)));
-          return answers().reports(query, live);
-        });
+    return submit(() -> {
+      Map<Long, Report> live = new HashMap<>();
+      recent.forEach((minute, reports) ->
+          opened()
+              .rollups()
+              .preview(minute, reports)
+              .ifPresent(report -> live.put(minute, report)));
+      return answers().reports(query, live);
+    });
   }
 
   CompletableFuture<EventAnswer> read(EventQuery query) {
-    return submit(
-        () -> {
-          events.take().forEach(opened().rollups()::addOwn);
-          return answers().events(query);
-        });
+    return submit(() -> {
+      events.take().forEach(opened().rollups()::addOwn);
+      return answers().events(query);
+    });
   }
 
   private HistoryQueries answers() {

@@ -16,15 +16,14 @@ public final class SampleCalls {
    */
   public static PeerCalls of(
       PeerCalls peers, String site, Membership membership, PolicyRouting routing) {
-    return peers.restrictRelays(
-        peer ->
-            relay -> {
-              Member member = membership.get().members().get(peer);
-              return member != null
-                      && member.state().labels().getOrDefault("site", "").equals(site)
-                      && !routing.mayCarry(member, relay)
-                  ? "a site's samples stay within its residencyZone and securityLevel"
-                  : null;
-            });
+    return peers.restrictRelays(peer ->
+        relay -> {
+          Member member = membership.get().members().get(peer);
+          return member != null
+                  && member.state().labels().getOrDefault("site", "").equals(site)
+                  && !routing.mayCarry(member, relay)
+              ? "a site's samples stay within its residencyZone and securityLevel"
+              : null;
+        });
   }
 }

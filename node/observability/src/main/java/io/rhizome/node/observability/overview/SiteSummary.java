@@ -28,11 +28,10 @@ final class SiteSummary {
             .filter(held -> !held.getState().equals("STORED"))
             .sorted(
                 Comparator.comparing(ModelHeld::getName).thenComparingLong(ModelHeld::getVersion))
-            .map(
-                held ->
-                    held.getOwnName().isEmpty()
-                        ? held.getName() + " v" + held.getVersion()
-                        : held.getOwnName())
+            .map(held ->
+                held.getOwnName().isEmpty()
+                    ? held.getName() + " v" + held.getVersion()
+                    : held.getOwnName())
             .distinct()
             .toList();
     // A node that was never seen has no release.

@@ -157,10 +157,8 @@ public final class ReportOwners {
     return !wellConnected.isEmpty()
         && (own.size() > 1 || own.stream().anyMatch(this::isLeaf))
         && own.stream()
-            .anyMatch(
-                site ->
-                    fleet.priced().test(site)
-                        || answering(site).anyMatch(ReportingNode::dialsOutOnly))
+            .anyMatch(site ->
+                fleet.priced().test(site) || answering(site).anyMatch(ReportingNode::dialsOutOnly))
         && own.stream()
                 .flatMap(this::answering)
                 .filter(node -> rankOf(node) == 0)

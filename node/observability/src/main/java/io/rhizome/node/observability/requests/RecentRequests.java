@@ -154,14 +154,13 @@ final class RecentRequests {
   /** Returns the requests with an id, or without one all slow and failed requests. */
   private synchronized List<Kept> select(String id) {
     List<Kept> selected = new ArrayList<>();
-    groups.forEach(
-        (group, requests) -> {
-          if (!id.isEmpty()) {
-            requests.stream().filter(kept -> kept.id().equals(id)).forEach(selected::add);
-          } else if (group.kind() != Kind.QUICK) {
-            selected.addAll(requests);
-          }
-        });
+    groups.forEach((group, requests) -> {
+      if (!id.isEmpty()) {
+        requests.stream().filter(kept -> kept.id().equals(id)).forEach(selected::add);
+      } else if (group.kind() != Kind.QUICK) {
+        selected.addAll(requests);
+      }
+    });
     return selected;
   }
 

@@ -80,15 +80,14 @@ public final class LogFormat {
     Logger root = context().getLogger(Logger.ROOT_LOGGER_NAME);
     root.detachAppender(KEPT);
     root.addAppender(appender);
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, e) -> {
-          Object[] name = {thread.getName()};
-          appender.doAppend(
-              new LoggingEvent("", root, Level.ERROR, "uncaught exception in thread {}", e, name));
-          // Standard error gets what the JVM prints without a handler.
-          System.err.print("Exception in thread \"" + thread.getName() + "\" ");
-          e.printStackTrace(System.err);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, e) -> {
+      Object[] name = {thread.getName()};
+      appender.doAppend(
+          new LoggingEvent("", root, Level.ERROR, "uncaught exception in thread {}", e, name));
+      // Standard error gets what the JVM prints without a handler.
+      System.err.print("Exception in thread \"" + thread.getName() + "\" ");
+      e.printStackTrace(System.err);
+    });
   }
 
   /** Writes only errors to standard error from now on, if its format is the default text. */

@@ -192,17 +192,15 @@ final class SpanSpool implements SpanExporter {
     return Stream.concat(
             sender
                 .failure(PROBLEM_AFTER)
-                .map(
-                    reason ->
-                        "%d kB of spans wait on disk for their collector: %s"
-                            .formatted(queue.bytes() / 1000, reason))
+                .map(reason ->
+                    "%d kB of spans wait on disk for their collector: %s"
+                        .formatted(queue.bytes() / 1000, reason))
                 .stream(),
             losses.describe(runtime.nanos()).stream())
         .reduce((first, second) -> first + "; " + second)
-        .map(
-            summary ->
-                ProblemKind.TRACES_WAITING.ofThisNode(
-                    summary, "check the collector that telemetry.otlp names, and the node's disk"))
+        .map(summary ->
+            ProblemKind.TRACES_WAITING.ofThisNode(
+                summary, "check the collector that telemetry.otlp names, and the node's disk"))
         .stream()
         .toList();
   }

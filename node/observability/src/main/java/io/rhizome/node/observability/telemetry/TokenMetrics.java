@@ -36,24 +36,22 @@ final class TokenMetrics implements MultiCollector {
     counters
         .tokens()
         .uses()
-        .forEach(
-            (user, use) -> {
-              Labels labels =
-                  Labels.of("model", user.model(), "node", user.node(), "tenant", user.tenant());
-              tokens.dataPoint(count(labels.add("direction", "in"), (double) use.input()));
-              tokens.dataPoint(count(labels.add("direction", "out"), (double) use.output()));
-              seconds.dataPoint(count(labels, use.outputNanos() / NANOS));
-              first.dataPoint(RequestDurationMetric.point(labels, use.firstToken()));
-            });
+        .forEach((user, use) -> {
+          Labels labels =
+              Labels.of("model", user.model(), "node", user.node(), "tenant", user.tenant());
+          tokens.dataPoint(count(labels.add("direction", "in"), (double) use.input()));
+          tokens.dataPoint(count(labels.add("direction", "out"), (double) use.output()));
+          seconds.dataPoint(count(labels, use.outputNanos() / NANOS));
+          first.dataPoint(RequestDurationMetric.point(labels, use.firstToken()));
+        });
     CounterSnapshot.Builder truncated =
         CounterSnapshot.builder()
             .name("rhizome_truncated_inputs")
             .help("Texts of this node's clients that were too long for their model, and were cut");
     counters
         .truncated()
-        .forEach(
-            (model, texts) ->
-                truncated.dataPoint(count(Labels.of("model", model), texts.doubleValue())));
+        .forEach((model, texts) ->
+            truncated.dataPoint(count(Labels.of("model", model), texts.doubleValue())));
     CounterSnapshot.Builder fallbacks =
         CounterSnapshot.builder()
             .name("rhizome_fallbacks")
@@ -61,18 +59,17 @@ final class TokenMetrics implements MultiCollector {
                 "Requests of this node's clients that a fallback answered, because the model of the asked name was away or busy");
     counters
         .fallbacks()
-        .forEach(
-            (answer, requests) ->
-                fallbacks.dataPoint(
-                    count(
-                        Labels.of(
-                            "asked",
-                            answer.asked(),
-                            "model",
-                            answer.model(),
-                            "reason",
-                            answer.busy() ? "busy" : "away"),
-                        requests.doubleValue())));
+        .forEach((answer, requests) ->
+            fallbacks.dataPoint(
+                count(
+                    Labels.of(
+                        "asked",
+                        answer.asked(),
+                        "model",
+                        answer.model(),
+                        "reason",
+                        answer.busy() ? "busy" : "away"),
+                    requests.doubleValue())));
     return MetricSnapshots.of(
         tokens.build(), seconds.build(), first.build(), truncated.build(), fallbacks.build());
   }

@@ -146,12 +146,11 @@ final class AlertMesh {
   void run(int seconds) {
     for (int second = 0; second < seconds; second += 2) {
       nowMillis += 2_000;
-      nodes.forEach(
-          (name, node) -> {
-            if (!dead.contains(name) && !frozen.contains(name)) {
-              runRound(name, node);
-            }
-          });
+      nodes.forEach((name, node) -> {
+        if (!dead.contains(name) && !frozen.contains(name)) {
+          runRound(name, node);
+        }
+      });
       if (nowMillis % 60_000 == 0) {
         reports.forEach(this::closeMinute);
       }
@@ -186,14 +185,13 @@ final class AlertMesh {
 
   private void closeMinute(String site, Report.Builder content) {
     ReportSum sum = new ReportSum().add(content.build());
-    timers.forEach(
-        (name, timer) -> {
-          if (site(name).equals(site) && !dead.contains(name)) {
-            Report.Builder report = Report.newBuilder();
-            timer.addToReport(report, nowNanos());
-            sum.add(report.build());
-          }
-        });
+    timers.forEach((name, timer) -> {
+      if (site(name).equals(site) && !dead.contains(name)) {
+        Report.Builder report = Report.newBuilder();
+        timer.addToReport(report, nowNanos());
+        sum.add(report.build());
+      }
+    });
     minutes.add(sum.toReport(site).setMinute(Minutes.of(nowMillis) - 1).setMinutes(1).build());
   }
 
@@ -227,15 +225,14 @@ final class AlertMesh {
     return new ReportOwners(
         NAMES.stream()
             .filter(name -> !retired.contains(name))
-            .map(
-                name ->
-                    new ReportingNode(
-                        id(name),
-                        name,
-                        site(name),
-                        name.startsWith("c") ? "us" : "eu",
-                        sees(from, name),
-                        false))
+            .map(name ->
+                new ReportingNode(
+                    id(name),
+                    name,
+                    site(name),
+                    name.startsWith("c") ? "us" : "eu",
+                    sees(from, name),
+                    false))
             .toList(),
         (a, b) -> false);
   }
@@ -309,9 +306,8 @@ final class AlertMesh {
       List<Report> readable =
           minutes.stream()
               .filter(report -> sites.contains(report.getSite()))
-              .filter(
-                  report ->
-                      sees(self, report.getSite() + "1") || sees(self, report.getSite() + "2"))
+              .filter(report ->
+                  sees(self, report.getSite() + "1") || sees(self, report.getSite() + "2"))
               .filter(report -> report.getMinute() >= Minutes.of(query.getFromMillis()))
               .filter(report -> report.getMinute() < Minutes.of(query.getToMillis()))
               .toList();

@@ -51,7 +51,8 @@ final class LargestFleetTest {
   private static final String CERTIFICATE = "x".repeat(17_000);
   private static final String SITE =
       """
-      {"policyExcerpt":true,"region":"north-atlantic","tier":"edge","uplink":{"monthlyCapGb":100,"pricePerGb":8}}""";
+      {"policyExcerpt":true,"region":"north-atlantic","tier":"edge","uplink":{"monthlyCapGb":100,"pricePerGb":8}}\
+      """;
 
   private final List<NodeId> nodes = new ArrayList<>();
   private PolicyMachine machine = new PolicyMachine(PolicyImage.EMPTY);

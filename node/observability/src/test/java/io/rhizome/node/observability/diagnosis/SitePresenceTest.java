@@ -45,15 +45,14 @@ final class SitePresenceTest {
   private static List<String> fleetProblems(List<String> present, List<String> absent) {
     List<ReportingNode> nodes =
         Stream.concat(present.stream(), absent.stream())
-            .map(
-                site ->
-                    new ReportingNode(
-                        NodeId.ofPublicKey(site.getBytes(StandardCharsets.UTF_8)),
-                        site,
-                        site,
-                        "",
-                        present.contains(site),
-                        false))
+            .map(site ->
+                new ReportingNode(
+                    NodeId.ofPublicKey(site.getBytes(StandardCharsets.UTF_8)),
+                    site,
+                    site,
+                    "",
+                    present.contains(site),
+                    false))
             .toList();
     ReportOwners.Fleet fleet =
         new ReportOwners.Fleet(site -> !site.equals("hq"), site -> !site.equals("hq"), id -> false);

@@ -14,13 +14,12 @@ import org.junit.jupiter.api.Test;
 class NodePageTest {
   private static final List<NodeInfo> FLEET =
       IntStream.range(0, 2_000)
-          .mapToObj(
-              i ->
-                  NodeInfo.newBuilder()
-                      .setNodeId("n" + i)
-                      .setStatus(i == 1_999 ? "DEAD" : i == 700 ? "SUSPECT" : "ALIVE")
-                      .putLabels("site", "ship-" + i / 2)
-                      .build())
+          .mapToObj(i ->
+              NodeInfo.newBuilder()
+                  .setNodeId("n" + i)
+                  .setStatus(i == 1_999 ? "DEAD" : i == 700 ? "SUSPECT" : "ALIVE")
+                  .putLabels("site", "ship-" + i / 2)
+                  .build())
           .toList();
 
   private static List<String> ids(NodeQuery.Builder query) {

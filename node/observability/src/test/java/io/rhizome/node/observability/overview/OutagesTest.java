@@ -37,25 +37,23 @@ final class OutagesTest {
   private List<String> outages(String... awayNow) {
     List<ReportingNode> nodes =
         Stream.of("a", "b", "c")
-            .map(
-                site ->
-                    new ReportingNode(
-                        NodeId.ofPublicKey(new byte[] {(byte) site.charAt(0)}),
-                        site + "1",
-                        site,
-                        "",
-                        !List.of(awayNow).contains(site),
-                        false))
+            .map(site ->
+                new ReportingNode(
+                    NodeId.ofPublicKey(new byte[] {(byte) site.charAt(0)}),
+                    site + "1",
+                    site,
+                    "",
+                    !List.of(awayNow).contains(site),
+                    false))
             .toList();
     return Outages.of(events, new ReportOwners(nodes, (from, to) -> false)).stream()
-        .map(
-            each ->
-                "%s %d-%d%s"
-                    .formatted(
-                        each.getSubject(),
-                        each.getFromMillis() / MINUTE,
-                        each.getToMillis() / MINUTE,
-                        each.getOngoing() ? " ongoing" : ""))
+        .map(each ->
+            "%s %d-%d%s"
+                .formatted(
+                    each.getSubject(),
+                    each.getFromMillis() / MINUTE,
+                    each.getToMillis() / MINUTE,
+                    each.getOngoing() ? " ongoing" : ""))
         .toList();
   }
 

@@ -72,10 +72,8 @@ class ReportBoundsTest {
   void aFailedRequestsModelIsUnknownIfItsNameHasSpecialCharacters() {
     OpenMinute minute = new OpenMinute();
     List.of("library/llama3.2:1b-q4_K_M", "m;ls", "<!channel>", "$HOME", ReportSum.OTHER_MODELS)
-        .forEach(
-            name ->
-                minute.add(
-                    new OpenMinute.Ended(new App("", App.NO_KEY, ""), name, "overloaded", 0)));
+        .forEach(name ->
+            minute.add(new OpenMinute.Ended(new App("", App.NO_KEY, ""), name, "overloaded", 0)));
 
     assertThat(minute.peek(peer -> "").getModelsList())
         .map(ModelReport::getModel)

@@ -18,10 +18,9 @@ class ReportOwnerViewTest {
 
   private final List<ReportingNode> nodes =
       IntStream.range(0, 4)
-          .mapToObj(
-              i ->
-                  new ReportingNode(
-                      NodeId.ofPublicKey(new byte[i]), "n" + i, "rome", "eu", true, false))
+          .mapToObj(i ->
+              new ReportingNode(
+                  NodeId.ofPublicKey(new byte[i]), "n" + i, "rome", "eu", true, false))
           .toList();
 
   private List<ReportingNode> order(Set<NodeId> narrow) {

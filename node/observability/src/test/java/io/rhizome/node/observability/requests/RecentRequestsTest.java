@@ -76,9 +76,8 @@ class RecentRequestsTest {
     assertThat(RequestText.parts(record))
         .isEqualTo("0.0 ms network, 890.0 ms queue, 0.0 ms preparation, 10.0 ms model");
     assertThat(record.getAttemptsList())
-        .map(
-            each ->
-                RequestText.path(record, each) + " " + each.getOutcome() + " " + each.getMicros())
+        .map(each ->
+            RequestText.path(record, each) + " " + each.getOutcome() + " " + each.getMicros())
         .containsExactly(
             "ship -> dead broken 300000",
             "ship -> hub -> gpu answered 600000",

@@ -120,11 +120,10 @@ class OtlpTracingTest {
 
     assertThat(spans.getFinishedSpanItems())
         .hasSize(2)
-        .allSatisfy(
-            span -> {
-              assertThat(span.getParentSpanId()).isEqualTo(SpanId.getInvalid());
-              assertThat(span.getTraceId()).isNotEqualTo(TRACE);
-            });
+        .allSatisfy(span -> {
+          assertThat(span.getParentSpanId()).isEqualTo(SpanId.getInvalid());
+          assertThat(span.getTraceId()).isNotEqualTo(TRACE);
+        });
   }
 
   @Test
@@ -195,17 +194,16 @@ class OtlpTracingTest {
   @Test
   void rejectsMalformedCollectorHeadersWithoutEchoingThem() {
     for (String headers : List.of("Authorization=100%secret", "Authorization: secret")) {
-      assertThatThrownBy(
-              () ->
-                  OtlpTracing.to(
-                      URI.create("http://127.0.0.1:9"),
-                      "",
-                      headers,
-                      queue(),
-                      "id",
-                      "entry",
-                      http,
-                      NodeRuntime.system()))
+      assertThatThrownBy(() ->
+              OtlpTracing.to(
+                  URI.create("http://127.0.0.1:9"),
+                  "",
+                  headers,
+                  queue(),
+                  "id",
+                  "entry",
+                  http,
+                  NodeRuntime.system()))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageStartingWith("OTEL_EXPORTER_OTLP_HEADERS: ")
           .hasNoCause()

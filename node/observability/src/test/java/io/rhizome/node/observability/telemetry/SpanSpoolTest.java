@@ -58,16 +58,15 @@ class SpanSpoolTest {
 
   private static List<SpanData> spans(int from, int to) {
     return IntStream.range(from, to)
-        .<SpanData>mapToObj(
-            i ->
-                TestSpanData.builder()
-                    .setName("span-" + i + ";")
-                    .setKind(SpanKind.SERVER)
-                    .setStartEpochNanos(1)
-                    .setEndEpochNanos(2)
-                    .setHasEnded(true)
-                    .setStatus(StatusData.ok())
-                    .build())
+        .<SpanData>mapToObj(i ->
+            TestSpanData.builder()
+                .setName("span-" + i + ";")
+                .setKind(SpanKind.SERVER)
+                .setStartEpochNanos(1)
+                .setEndEpochNanos(2)
+                .setHasEnded(true)
+                .setStatus(StatusData.ok())
+                .build())
         .toList();
   }
 
@@ -80,11 +79,10 @@ class SpanSpoolTest {
     status = 503;
     SpanSpool before = start(1 << 24);
     before.export(spans(0, 4_608));
-    await(
-        () -> {
-          nanos.addAndGet(Duration.ofMinutes(1).toNanos());
-          return !before.problems().isEmpty();
-        });
+    await(() -> {
+      nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+      return !before.problems().isEmpty();
+    });
     assertThat(before.problems()).map(Problem::summary).singleElement().asString().contains("503");
     before.shutdown();
 

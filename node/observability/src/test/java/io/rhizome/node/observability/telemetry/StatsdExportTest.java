@@ -46,16 +46,16 @@ class StatsdExportTest {
   /** The last gauge tells which scrape a report shows. */
   private String scrape() {
     return """
-        # TYPE rhizome_requests_total counter
-        rhizome_requests_total{outcome="served"} %d.0
-        # TYPE rhizome_problem gauge
-        rhizome_problem{site="",subject="m:2|x"} 1.0
-        rhizome_policy_age_seconds +Inf
-        # TYPE rhizome_run_seconds histogram
-        rhizome_run_seconds_sum %s
-        # TYPE mark gauge
-        mark %d.0
-        """
+    # TYPE rhizome_requests_total counter
+    rhizome_requests_total{outcome="served"} %d.0
+    # TYPE rhizome_problem gauge
+    rhizome_problem{site="",subject="m:2|x"} 1.0
+    rhizome_policy_age_seconds +Inf
+    # TYPE rhizome_run_seconds histogram
+    rhizome_run_seconds_sum %s
+    # TYPE mark gauge
+    mark %d.0
+    """
         .formatted(requests, requests / 8.0, requests);
   }
 

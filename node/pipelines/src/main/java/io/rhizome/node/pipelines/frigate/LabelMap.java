@@ -25,7 +25,8 @@ final class LabelMap {
       wine glass,cup,fork,knife,spoon,bowl,banana,apple,sandwich,orange,broccoli,carrot,hot dog,\
       pizza,donut,cake,chair,couch,potted plant,bed,mirror,dining table,window,desk,toilet,door,tv,\
       laptop,mouse,remote,keyboard,cell phone,microwave,oven,toaster,sink,refrigerator,blender,book,\
-      clock,vase,scissors,teddy bear,hair drier,toothbrush,hair brush""";
+      clock,vase,scissors,teddy bear,hair drier,toothbrush,hair brush\
+      """;
 
   private static final Pattern NUMBERED = Pattern.compile("(\\d{1,6}) (.*)");
 

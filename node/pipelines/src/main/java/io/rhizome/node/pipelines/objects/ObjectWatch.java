@@ -186,13 +186,11 @@ public final class ObjectWatch {
   }
 
   private static void addShapes(ObjectNode json, Map<String, Shape> shapes) {
-    shapes.forEach(
-        (name, shape) ->
-            shape
-                .points()
-                .forEach(
-                    point ->
-                        json.withArrayProperty(name).addArray().add(point.x()).add(point.y())));
+    shapes.forEach((name, shape) ->
+        shape
+            .points()
+            .forEach(
+                point -> json.withArrayProperty(name).addArray().add(point.x()).add(point.y())));
   }
 
   /** True if the latest findings had no boxes, so that there can be no event. Thread-safe. */

@@ -95,12 +95,11 @@ final class Scene {
     Box box = new Box(noted.getLeft(), noted.getTop(), noted.getRight(), noted.getBottom());
     Followed object = new Followed();
     object.serial = noted.getEvents();
-    object.visits.forEach(
-        (zone, visit) -> {
-          if (noted.containsStayMillis(zone)) {
-            visit.adopt(nowMillis, noted.getStayMillisOrThrow(zone));
-          }
-        });
+    object.visits.forEach((zone, visit) -> {
+      if (noted.containsStayMillis(zone)) {
+        visit.adopt(nowMillis, noted.getStayMillisOrThrow(zone));
+      }
+    });
     if (box.hasArea()) {
       Detection last = new Detection(box, noted.getLabel(), noted.getScore(), 0);
       objects.put(tracker.adopt(noted.getId(), last), object);
@@ -144,24 +143,22 @@ final class Scene {
     for (Track track : update.lost()) {
       Followed object = objects.remove(track);
       if (object != null) {
-        object.visits.forEach(
-            (zone, visit) -> {
-              if (visit.end()) {
-                happened.add(describeVisit(track, object, zone, visit));
-              }
-            });
+        object.visits.forEach((zone, visit) -> {
+          if (visit.end()) {
+            happened.add(describeVisit(track, object, zone, visit));
+          }
+        });
       }
     }
     for (Track track : update.seen()) {
       observe(track, objects.computeIfAbsent(track, first -> new Followed()), happened);
     }
     // The box that continues a long-hidden object may well be another's.
-    objects.forEach(
-        (track, object) -> {
-          if (nowMillis - track.seenMillis() > GAP_MILLIS) {
-            object.forgetSides();
-          }
-        });
+    objects.forEach((track, object) -> {
+      if (nowMillis - track.seenMillis() > GAP_MILLIS) {
+        object.forgetSides();
+      }
+    });
     events += happened.size();
     return happened;
   }
@@ -169,17 +166,15 @@ final class Scene {
   private void observe(Track track, Followed object, List<ObjectEvent> happened) {
     Point anchor = track.last().box().anchor();
     double margin = Math.min(MAX_MARGIN, MARGIN * track.last().box().size());
-    object.visits.forEach(
-        (zone, visit) -> {
-          if (visit.observe(anchor, margin, nowMillis)) {
-            happened.add(describeVisit(track, object, zone, visit));
-          }
-        });
-    object.passages.forEach(
-        (line, passage) ->
-            passage
-                .observe(anchor, margin)
-                .ifPresent(way -> happened.add(countCrossing(track, object, line, way))));
+    object.visits.forEach((zone, visit) -> {
+      if (visit.observe(anchor, margin, nowMillis)) {
+        happened.add(describeVisit(track, object, zone, visit));
+      }
+    });
+    object.passages.forEach((line, passage) ->
+        passage
+            .observe(anchor, margin)
+            .ifPresent(way -> happened.add(countCrossing(track, object, line, way))));
   }
 
   private ObjectEvent describeVisit(Track track, Followed object, String zone, ZoneVisit visit) {
@@ -204,12 +199,11 @@ final class Scene {
 
   private Map<String, Long> occupantsOf(String zone) {
     Map<String, Long> byLabel = new TreeMap<>();
-    objects.forEach(
-        (track, object) -> {
-          if (object.isIn(zone)) {
-            byLabel.merge(track.label(), 1L, Long::sum);
-          }
-        });
+    objects.forEach((track, object) -> {
+      if (object.isIn(zone)) {
+        byLabel.merge(track.label(), 1L, Long::sum);
+      }
+    });
     return byLabel;
   }
 
@@ -235,15 +229,13 @@ final class Scene {
 
   SceneNotes notes() {
     SceneNotes.Builder notes = SceneNotes.newBuilder().setEvents(events);
-    crossings.forEach(
-        (line, byDirection) ->
-            byDirection.forEach((way, count) -> notes.putCrossings(line + "/" + way, count)));
-    objects.forEach(
-        (track, object) -> {
-          if (object.visits.values().stream().anyMatch(ZoneVisit::isInside)) {
-            notes.addOccupants(describeOccupant(track, object));
-          }
-        });
+    crossings.forEach((line, byDirection) ->
+        byDirection.forEach((way, count) -> notes.putCrossings(line + "/" + way, count)));
+    objects.forEach((track, object) -> {
+      if (object.visits.values().stream().anyMatch(ZoneVisit::isInside)) {
+        notes.addOccupants(describeOccupant(track, object));
+      }
+    });
     return notes.build();
   }
 
@@ -259,12 +251,11 @@ final class Scene {
             .setRight((float) box.right())
             .setBottom((float) box.bottom())
             .setEvents(object.serial);
-    object.visits.forEach(
-        (zone, visit) -> {
-          if (visit.isInside()) {
-            noted.putStayMillis(zone, visit.stayMillis());
-          }
-        });
+    object.visits.forEach((zone, visit) -> {
+      if (visit.isInside()) {
+        noted.putStayMillis(zone, visit.stayMillis());
+      }
+    });
     return noted;
   }
 }

@@ -99,13 +99,12 @@ public final class StillFrames {
 
   private void noteChange(BitSet cells, long streamMillis) {
     cells.stream()
-        .forEach(
-            cell -> {
-              if (streamMillis - changedMillis[cell] > FORGET_MILLIS) {
-                strikes[cell] = 0;
-              }
-              changedMillis[cell] = streamMillis;
-            });
+        .forEach(cell -> {
+          if (streamMillis - changedMillis[cell] > FORGET_MILLIS) {
+            strikes[cell] = 0;
+          }
+          changedMillis[cell] = streamMillis;
+        });
   }
 
   private static BitSet withNeighbours(BitSet cells) {

@@ -64,14 +64,13 @@ final class HomeAssistantDiscovery {
     }
     objects
         .lines()
-        .forEach(
-            (line, shape) -> {
-              for (String way : shape.directions()) {
-                String total = "value_json['lines']['%s']['%s']".formatted(line, way);
-                addState("sensor", "line_" + line + "_" + way, line + " " + way, total)
-                    .put("state_class", "total_increasing");
-              }
-            });
+        .forEach((line, shape) -> {
+          for (String way : shape.directions()) {
+            String total = "value_json['lines']['%s']['%s']".formatted(line, way);
+            addState("sensor", "line_" + line + "_" + way, line + " " + way, total)
+                .put("state_class", "total_increasing");
+          }
+        });
     // The template leaves out the snapshot, and ignores messages about the camera's health.
     add("event", "object", "Object")
         .put("state_topic", topics.results(device))

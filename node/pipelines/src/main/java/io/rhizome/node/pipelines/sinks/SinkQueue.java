@@ -210,11 +210,10 @@ public final class SinkQueue implements AutoCloseable {
     List<Fault> faults = new ArrayList<>();
     sender
         .failure(SHORT_PAUSE)
-        .map(
-            reason ->
-                new Fault(
-                    reason,
-                    "check its address and its receiver; the waiting results are sent when that accepts them"))
+        .map(reason ->
+            new Fault(
+                reason,
+                "check its address and its receiver; the waiting results are sent when that accepts them"))
         .ifPresent(faults::add);
     if (refused.size() > 0) {
       faults.add(
@@ -228,11 +227,10 @@ public final class SinkQueue implements AutoCloseable {
     }
     losses
         .describe(nanos.getAsLong())
-        .map(
-            text ->
-                new Fault(
-                    text,
-                    "check the node's disk and the sink's queueMb; a loss is shown for 10 minutes"))
+        .map(text ->
+            new Fault(
+                text,
+                "check the node's disk and the sink's queueMb; a loss is shown for 10 minutes"))
         .ifPresent(faults::add);
     sizeLimit.fault().ifPresent(text -> faults.add(new Fault(text, SizeLimit.REMEDY)));
     return faults;

@@ -83,9 +83,8 @@ final class SizeLimit {
   /** Describes the limit while it applies. */
   Optional<String> fault() {
     return current()
-        .map(
-            limit ->
-                "snapshots are reduced or omitted, because a message of %d bytes was refused (%s)"
-                    .formatted(limit.bytes(), limit.reason()));
+        .map(limit ->
+            "snapshots are reduced or omitted, because a message of %d bytes was refused (%s)"
+                .formatted(limit.bytes(), limit.reason()));
   }
 }

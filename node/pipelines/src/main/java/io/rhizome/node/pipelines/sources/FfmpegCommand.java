@@ -123,16 +123,16 @@ final class FfmpegCommand {
     String server = camera.getRawAuthority();
     String path = camera.toASCIIString().substring((camera.getScheme() + "://" + server).length());
     return """
-      ffconcat version 1.0
-      file '%s://%s%s%s'
-      option rtsp_transport tcp
-      option allowed_media_types video
-      option timeout 5000000
-      option analyzeduration 500000
-      option fpsprobesize 0
-      option reorder_queue_size 2
-      option tls_verify 0
-      """
+    ffconcat version 1.0
+    file '%s://%s%s%s'
+    option rtsp_transport tcp
+    option allowed_media_types video
+    option timeout 5000000
+    option analyzeduration 500000
+    option fpsprobesize 0
+    option reorder_queue_size 2
+    option tls_verify 0
+    """
         .formatted(
             relay == null ? camera.getScheme() : "rtsp",
             login,

@@ -54,11 +54,8 @@ final class FfmpegProcess implements AutoCloseable {
     builder
         .environment()
         .keySet()
-        .removeIf(
-            name ->
-                name.startsWith("RHIZOME_")
-                    || name.startsWith("AV_LOG_")
-                    || name.equals("FFREPORT"));
+        .removeIf(name ->
+            name.startsWith("RHIZOME_") || name.startsWith("AV_LOG_") || name.equals("FFREPORT"));
     try {
       process = builder.start();
     } catch (IOException e) {
@@ -112,18 +109,17 @@ final class FfmpegProcess implements AutoCloseable {
   /** A pipe cannot seek, so this reads. */
   void skip(Header frame) throws IOException {
     var unused =
-        withinLimit(
-            () -> {
-              byte[] buffer = new byte[SKIP_BYTES];
-              for (long left = YuvImage.sizeBytes(frame.width(), frame.height()); left > 0; ) {
-                int count = pixels.read(buffer, 0, (int) Math.min(left, buffer.length));
-                if (count < 0) {
-                  throw new EOFException();
-                }
-                left -= count;
-              }
-              return frame;
-            });
+        withinLimit(() -> {
+          byte[] buffer = new byte[SKIP_BYTES];
+          for (long left = YuvImage.sizeBytes(frame.width(), frame.height()); left > 0; ) {
+            int count = pixels.read(buffer, 0, (int) Math.min(left, buffer.length));
+            if (count < 0) {
+              throw new EOFException();
+            }
+            left -= count;
+          }
+          return frame;
+        });
   }
 
   private <T> T withinLimit(Reading<T> reading) throws IOException {

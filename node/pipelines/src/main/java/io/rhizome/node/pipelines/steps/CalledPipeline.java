@@ -88,15 +88,14 @@ public final class CalledPipeline implements ComposedModel {
       response = CompletableFuture.failedFuture(e);
     }
     var unused =
-        response.whenComplete(
-            (answer, failure) -> {
-              hold.release();
-              if (failure == null) {
-                listener.onResponse(Response.of(answer, calls.timing()));
-              } else {
-                listener.onFailed(ApiErrors.of(failure));
-              }
-            });
+        response.whenComplete((answer, failure) -> {
+          hold.release();
+          if (failure == null) {
+            listener.onResponse(Response.of(answer, calls.timing()));
+          } else {
+            listener.onFailed(ApiErrors.of(failure));
+          }
+        });
     return calls;
   }
 

@@ -102,13 +102,12 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
             .orTimeout(
                 reply.response.copy(),
                 Duration.ofNanos(timeoutNanos + Math.min(GRACE_NANOS, timeoutNanos / 2)))
-            .whenComplete(
-                (response, failure) -> {
-                  if (failure instanceof TimeoutException) {
-                    reply.expire();
-                    call.cancel();
-                  }
-                });
+            .whenComplete((response, failure) -> {
+              if (failure instanceof TimeoutException) {
+                reply.expire();
+                call.cancel();
+              }
+            });
     return reply.response;
   }
 

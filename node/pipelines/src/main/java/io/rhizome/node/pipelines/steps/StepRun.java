@@ -76,11 +76,8 @@ public final class StepRun {
     }
     Step step = steps.get(index);
     return (step.onBoxes() ? runOnBoxes(step) : runOnWhole(step, index == 0))
-        .thenCompose(
-            anyKept ->
-                anyKept || step.keep() == null
-                    ? runFrom(index + 1)
-                    : completedFuture(result(false)));
+        .thenCompose(anyKept ->
+            anyKept || step.keep() == null ? runFrom(index + 1) : completedFuture(result(false)));
   }
 
   private StepResult result(boolean kept) {
@@ -99,14 +96,13 @@ public final class StepRun {
 
   private CompletableFuture<Boolean> runOnWhole(Step step, boolean isFirst) {
     return answer(step, input)
-        .thenApply(
-            answer -> {
-              if (isFirst) {
-                first = answer.response();
-              }
-              outputs.setAll(answer.outputs());
-              return findings.addAll(kept(step, answer));
-            });
+        .thenApply(answer -> {
+          if (isFirst) {
+            first = answer.response();
+          }
+          outputs.setAll(answer.outputs());
+          return findings.addAll(kept(step, answer));
+        });
   }
 
   private CompletableFuture<Boolean> runOnBoxes(Step step) {
@@ -119,21 +115,19 @@ public final class StepRun {
           previous
               .thenCompose(done -> calls.crop(input, box.fields().path("box")))
               .thenCompose(crop -> answer(step, crop))
-              .thenAccept(
-                  answer -> {
-                    List<Finding> inner = kept(step, answer);
-                    if (!inner.isEmpty() || step.keep() == null) {
-                      findings.add(box.withInner(inner));
-                    }
-                  });
+              .thenAccept(answer -> {
+                List<Finding> inner = kept(step, answer);
+                if (!inner.isEmpty() || step.keep() == null) {
+                  findings.add(box.withInner(inner));
+                }
+              });
     }
-    return previous.thenApply(
-        done -> {
-          if (step.keep() == null) {
-            boxes.stream().skip(MAX_BOXES).forEach(findings::add);
-          }
-          return findings.stream().anyMatch(Finding::hasBox);
-        });
+    return previous.thenApply(done -> {
+      if (step.keep() == null) {
+        boxes.stream().skip(MAX_BOXES).forEach(findings::add);
+      }
+      return findings.stream().anyMatch(Finding::hasBox);
+    });
   }
 
   private static List<Finding> kept(Step step, StepResponse answer) {
@@ -144,13 +138,12 @@ public final class StepRun {
   private CompletableFuture<StepResponse> answer(Step step, StepInput of) {
     Escalation escalation = step.escalate();
     return call(step.model(), step.output(), of, null)
-        .thenCompose(
-            own ->
-                escalation != null
-                        && own.findings().stream().anyMatch(one -> one.meets(escalation.when()))
-                    ? call(escalation.model(), step.output(), of, escalation.timeout())
-                        .handle((better, failure) -> settle(own, better, failure))
-                    : completedFuture(own));
+        .thenCompose(own ->
+            escalation != null
+                    && own.findings().stream().anyMatch(one -> one.meets(escalation.when()))
+                ? call(escalation.model(), step.output(), of, escalation.timeout())
+                    .handle((better, failure) -> settle(own, better, failure))
+                : completedFuture(own));
   }
 
   private StepResponse settle(StepResponse own, StepResponse better, @Nullable Throwable failure) {
@@ -174,24 +167,23 @@ public final class StepRun {
       String model, String output, StepInput of, @Nullable Duration limit) {
     return calls
         .infer(model, of, limit)
-        .thenApply(
-            response -> {
-              try {
-                StepResponse answer = StepResponse.read(model, response, output);
-                if (answer.called().has("models")) {
-                  answer.called().path("models").forEach(inner -> models.add(inner.asText()));
-                } else {
-                  models.add(AnsweringModel.of(response).toString());
-                }
-                skippedBoxes = Math.max(skippedBoxes, answer.called().path("skippedBoxes").asInt());
-                truncated |= !Truncation.of(response).isEmpty() || answer.called().has("truncated");
-                if (answer.called().has("escalation")) {
-                  markEscalated(answer.called().path("escalationError").asText());
-                }
-                return answer;
-              } catch (RefusedException e) {
-                throw new CompletionException(e);
-              }
-            });
+        .thenApply(response -> {
+          try {
+            StepResponse answer = StepResponse.read(model, response, output);
+            if (answer.called().has("models")) {
+              answer.called().path("models").forEach(inner -> models.add(inner.asText()));
+            } else {
+              models.add(AnsweringModel.of(response).toString());
+            }
+            skippedBoxes = Math.max(skippedBoxes, answer.called().path("skippedBoxes").asInt());
+            truncated |= !Truncation.of(response).isEmpty() || answer.called().has("truncated");
+            if (answer.called().has("escalation")) {
+              markEscalated(answer.called().path("escalationError").asText());
+            }
+            return answer;
+          } catch (RefusedException e) {
+            throw new CompletionException(e);
+          }
+        });
   }
 }

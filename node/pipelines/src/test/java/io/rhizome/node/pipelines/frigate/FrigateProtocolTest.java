@@ -85,13 +85,12 @@ final class FrigateProtocolTest {
             "needs 2400",
             WIDE_FRAME,
             "finds no boxes")
-        .forEach(
-            (header, error) -> {
-              List<byte[]> answer = ask(header, 600);
-              assertThat(new String(answer.get(0), UTF_8)).contains(error);
-              assertThat(answer.get(1)).hasSize(480).containsOnly(0);
-              assertThat(failures.problems().get(0).summary()).contains(error);
-            });
+        .forEach((header, error) -> {
+          List<byte[]> answer = ask(header, 600);
+          assertThat(new String(answer.get(0), UTF_8)).contains(error);
+          assertThat(answer.get(1)).hasSize(480).containsOnly(0);
+          assertThat(failures.problems().get(0).summary()).contains(error);
+        });
 
     now.addAndGet(Duration.ofMinutes(1).toNanos());
     assertThat(failures.problems()).isEmpty();

@@ -33,11 +33,8 @@ class RetainedTopicsTest {
   private static List<String> texts(List<Publication> messages) {
     assertThat(messages).allMatch(Publication::retained);
     return messages.stream()
-        .map(
-            one ->
-                one.topic().replaceAll("rhizome_\\w+", "ID")
-                    + " "
-                    + new String(one.payload(), UTF_8))
+        .map(one ->
+            one.topic().replaceAll("rhizome_\\w+", "ID") + " " + new String(one.payload(), UTF_8))
         .toList();
   }
 

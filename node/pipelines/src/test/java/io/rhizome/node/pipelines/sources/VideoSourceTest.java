@@ -317,16 +317,15 @@ class VideoSourceTest {
   }
 
   private static CompletableFuture<Boolean> correct(Path secret, RefusedLoginException refusal) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          try {
-            Files.writeString(secret, "right");
-            refusal.awaitNextAttempt();
-            return true;
-          } catch (IOException | InterruptedException e) {
-            throw new AssertionError(e);
-          }
-        });
+    return CompletableFuture.supplyAsync(() -> {
+      try {
+        Files.writeString(secret, "right");
+        refusal.awaitNextAttempt();
+        return true;
+      } catch (IOException | InterruptedException e) {
+        throw new AssertionError(e);
+      }
+    });
   }
 
   @Test

@@ -126,8 +126,7 @@ class PayloadFieldsTest {
       })
   void tellsAnotherDevicesMessageFromABadReading(String payload, PayloadFields.Fit fit) {
     assertThatThrownBy(() -> request(payload, "a b", "-1 2"))
-        .satisfies(
-            error ->
-                assertThat(PayloadFields.Fit.of(ApiErrors.of(error).reasons())).isEqualTo(fit));
+        .satisfies(error ->
+            assertThat(PayloadFields.Fit.of(ApiErrors.of(error).reasons())).isEqualTo(fit));
   }
 }

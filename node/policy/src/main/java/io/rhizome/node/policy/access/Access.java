@@ -367,11 +367,10 @@ public final class Access implements AutoCloseable {
   private static TenantRules rules(AccessIndex policy, String tenant) throws AccessException {
     return policy
         .tenant(tenant)
-        .orElseThrow(
-            () ->
-                new AccessException(
-                    Reason.STALE_POLICY,
-                    "policy at this node does not have tenant '%s'".formatted(tenant)));
+        .orElseThrow(() ->
+            new AccessException(
+                Reason.STALE_POLICY,
+                "policy at this node does not have tenant '%s'".formatted(tenant)));
   }
 
   /** Returns the policy age for clients: seconds or {@code unknown}; empty if fresh. */

@@ -42,9 +42,8 @@ public record CertifiedHosts(SortedMap<String, Set<String>> nodes) {
     SortedMap<String, Set<String>> nodes = new TreeMap<>();
     CanonicalJson.read(body)
         .path("nodes")
-        .forEachEntry(
-            (node, hosts) ->
-                nodes.put(node, new TreeSet<>(hosts.valueStream().map(JsonNode::asText).toList())));
+        .forEachEntry((node, hosts) ->
+            nodes.put(node, new TreeSet<>(hosts.valueStream().map(JsonNode::asText).toList())));
     return new CertifiedHosts(nodes);
   }
 

@@ -69,11 +69,10 @@ final class CallerLookups {
     var unused =
         directory
             .apply(caller)
-            .whenComplete(
-                (answer, failure) -> {
-                  onEnd(caller, failure == null && !enrollments.get().isNode(caller));
-                  result.complete(null);
-                });
+            .whenComplete((answer, failure) -> {
+              onEnd(caller, failure == null && !enrollments.get().isNode(caller));
+              result.complete(null);
+            });
     return result;
   }
 

@@ -149,12 +149,11 @@ final class DirectoryClient implements FarMembers.Directory {
             : CompletableFuture.completedFuture(null);
     return listed
         .thenCompose(done -> find(request))
-        .thenApply(
-            response ->
-                response.getMembersList().stream()
-                    .map(DirectoryClient::read)
-                    .filter(member -> enrollments.get().isNode(member.id()) && isFar(member.id()))
-                    .toList());
+        .thenApply(response ->
+            response.getMembersList().stream()
+                .map(DirectoryClient::read)
+                .filter(member -> enrollments.get().isNode(member.id()) && isFar(member.id()))
+                .toList());
   }
 
   /** Learns the enrollment of one node, which may be this one. */
@@ -169,13 +168,12 @@ final class DirectoryClient implements FarMembers.Directory {
 
   private CompletableFuture<FindMembersResponse> find(FindMembersRequest request) {
     return call(DirectoryServiceGrpc.getFindMembersMethod(), request)
-        .thenCompose(
-            response ->
-                response.getEnrollmentsCount() == 0
-                    ? CompletableFuture.completedFuture(response)
-                    : CompletableFuture.runAsync(
-                            () -> farEnrollments.learn(response.getEnrollmentsList()), blocking)
-                        .thenApply(done -> response));
+        .thenCompose(response ->
+            response.getEnrollmentsCount() == 0
+                ? CompletableFuture.completedFuture(response)
+                : CompletableFuture.runAsync(
+                        () -> farEnrollments.learn(response.getEnrollmentsList()), blocking)
+                    .thenApply(done -> response));
   }
 
   CompletableFuture<MeetingPoints> askForMeetingPoints() {
@@ -189,11 +187,8 @@ final class DirectoryClient implements FarMembers.Directory {
         CompletableFuture.failedFuture(new IOException("no directory is in reach"));
     for (NodeId peer : directories().stream().limit(ATTEMPTS).toList()) {
       answer =
-          answer.exceptionallyCompose(
-              failure ->
-                  channels
-                      .calls(Lane.CONTROL)
-                      .call(peer, method, request, PeerCalls.within(TIMEOUT)));
+          answer.exceptionallyCompose(failure ->
+              channels.calls(Lane.CONTROL).call(peer, method, request, PeerCalls.within(TIMEOUT)));
     }
     return answer;
   }

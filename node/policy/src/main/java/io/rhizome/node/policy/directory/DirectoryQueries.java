@@ -194,10 +194,9 @@ final class DirectoryQueries {
   Optional<MeetingPoints> meetingPoints() {
     List<Member> present =
         membership.get().members().values().stream()
-            .filter(
-                member ->
-                    member.status().usable()
-                        && isLeaf.test(member.state().labels().getOrDefault("site", "")))
+            .filter(member ->
+                member.status().usable()
+                    && isLeaf.test(member.state().labels().getOrDefault("site", "")))
             .toList();
     if (2L * present.size()
         < sightings.get().values().stream().filter(member -> isLeaf.test(siteOf(member))).count()) {

@@ -54,11 +54,10 @@ final class FallbackSeeds {
           client
               .askForMeetingPoints()
               .thenAccept(answer -> latest = answer)
-              .exceptionally(
-                  failure -> {
-                    log.debug("no meeting points: {}", failure.getMessage());
-                    return null;
-                  });
+              .exceptionally(failure -> {
+                log.debug("no meeting points: {}", failure.getMessage());
+                return null;
+              });
     }
   }
 

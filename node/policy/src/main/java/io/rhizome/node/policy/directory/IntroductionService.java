@@ -37,11 +37,10 @@ final class IntroductionService extends IntroductionServiceGrpc.IntroductionServ
     observer.onNext(
         IntroduceResponse.newBuilder()
             .addAllEnrollments(
-                enrollments.passOn(
-                    node ->
-                        !request.getKnowsAll()
-                            && !node.equals(caller)
-                            && !known.contains(node.prefix())))
+                enrollments.passOn(node ->
+                    !request.getKnowsAll()
+                        && !node.equals(caller)
+                        && !known.contains(node.prefix())))
             .build());
     observer.onCompleted();
   }

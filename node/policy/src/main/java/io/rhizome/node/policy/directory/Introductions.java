@@ -184,10 +184,9 @@ final class Introductions {
 
   private static void logFailure(CompletableFuture<?> call) {
     var unused =
-        call.exceptionally(
-            failure -> {
-              log.debug("a node has sent no admissions: {}", failure.getMessage());
-              return null;
-            });
+        call.exceptionally(failure -> {
+          log.debug("a node has sent no admissions: {}", failure.getMessage());
+          return null;
+        });
   }
 }

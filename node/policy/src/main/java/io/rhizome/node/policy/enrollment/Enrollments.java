@@ -70,11 +70,9 @@ public final class Enrollments implements EnrollmentView {
   public Enrollments after(PolicySnapshot next) {
     SortedMap<ResourceKey, Resource> kept = new TreeMap<>(next.resources());
     kept.keySet()
-        .removeIf(
-            key ->
-                !key.equals(PolicySnapshot.FLEET)
-                    && (EnrollmentKind.of(key.kind()).isEmpty()
-                        || PolicyExcerpt.mayLack(key.kind())));
+        .removeIf(key ->
+            !key.equals(PolicySnapshot.FLEET)
+                && (EnrollmentKind.of(key.kind()).isEmpty() || PolicyExcerpt.mayLack(key.kind())));
     return derive(new PolicySnapshot(next.version(), kept), learned);
   }
 
@@ -94,15 +92,14 @@ public final class Enrollments implements EnrollmentView {
         made.far.put(key, enrollment);
       }
     }
-    all.forEach(
-        (key, resource) -> {
-          try {
-            made.add(key, resource, this);
-          } catch (IllegalArgumentException e) {
-            // Another release wrote this resource. The remaining ones are still valid.
-            log.warn("ignoring an unreadable policy resource: {}", e.getMessage());
-          }
-        });
+    all.forEach((key, resource) -> {
+      try {
+        made.add(key, resource, this);
+      } catch (IllegalArgumentException e) {
+        // Another release wrote this resource. The remaining ones are still valid.
+        log.warn("ignoring an unreadable policy resource: {}", e.getMessage());
+      }
+    });
     return made;
   }
 
@@ -285,13 +282,12 @@ public final class Enrollments implements EnrollmentView {
   /** The message for a node whose key was revoked; empty if it was not. */
   public Optional<String> revocation(NodeId id) {
     return revoked(id)
-        .map(
-            revoked ->
-                "node %s (%s) was revoked%s"
-                    .formatted(
-                        revoked.name(),
-                        id.shortName(),
-                        revoked.reason().isEmpty() ? "" : ": " + revoked.reason()));
+        .map(revoked ->
+            "node %s (%s) was revoked%s"
+                .formatted(
+                    revoked.name(),
+                    id.shortName(),
+                    revoked.reason().isEmpty() ? "" : ": " + revoked.reason()));
   }
 
   @Override

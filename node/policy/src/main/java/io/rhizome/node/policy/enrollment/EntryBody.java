@@ -34,15 +34,14 @@ public final class EntryBody {
     ObjectNode labels = body.putObject("labels");
     entry
         .labels()
-        .forEach(
-            (label, value) -> {
-              if (!EnrolledMembers.LABELS.contains(label)) {
-                throw new IllegalArgumentException(
-                    "label '%s' is not one of %s"
-                        .formatted(label, String.join(", ", EnrolledMembers.LABELS)));
-              }
-              labels.put(label, EnrollmentJson.requireName("label " + label, value));
-            });
+        .forEach((label, value) -> {
+          if (!EnrolledMembers.LABELS.contains(label)) {
+            throw new IllegalArgumentException(
+                "label '%s' is not one of %s"
+                    .formatted(label, String.join(", ", EnrolledMembers.LABELS)));
+          }
+          labels.put(label, EnrollmentJson.requireName("label " + label, value));
+        });
     body.put("name", entry.name());
     if (!entry.rights().equals(NodeRights.ALL)) {
       labels.put(RightsJson.FIELD, LIMITED);

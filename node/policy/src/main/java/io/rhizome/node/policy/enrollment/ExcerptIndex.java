@@ -70,12 +70,11 @@ public final class ExcerptIndex {
     PolicySnapshot policy = whole.snapshot();
     policy
         .list(EnrollmentKind.NODE.text())
-        .forEach(
-            (key, node) -> {
-              String site = SitePatterns.siteIn(node.body());
-              sites.put(key, site);
-              bySite.computeIfAbsent(site, first -> new ArrayList<>()).add(key);
-            });
+        .forEach((key, node) -> {
+          String site = SitePatterns.siteIn(node.body());
+          sites.put(key, site);
+          bySite.computeIfAbsent(site, first -> new ArrayList<>()).add(key);
+        });
     Predicate<String> inFleet = rules.leaves().apply(policy);
     Set<String> leaves = new HashSet<>(bySite.keySet());
     leaves.removeIf(inFleet.negate());
@@ -83,12 +82,11 @@ public final class ExcerptIndex {
         new FleetSummary(sample(leaves), rules.waveEnds().apply(policy), findAmendments(whole))
             .text();
     voters.forEach(voter -> leaves.remove(siteOf(voter)));
-    sites.forEach(
-        (key, site) -> {
-          if (!leaves.contains(site) || !canBeShown(whole, key)) {
-            shared.add(key);
-          }
-        });
+    sites.forEach((key, site) -> {
+      if (!leaves.contains(site) || !canBeShown(whole, key)) {
+        shared.add(key);
+      }
+    });
     boolean fits = summary.length() <= PolicyLimits.MAX_BODY_BYTES;
     if (fits) {
       servedSites.addAll(leaves);
@@ -174,18 +172,17 @@ public final class ExcerptIndex {
         .sorted(Comparator.comparingLong(Resource::version))
         .map(node -> sites.get(node.key()))
         .filter(leaves::contains)
-        .forEach(
-            site -> {
-              ResourceKey key = new ResourceKey(Kind.SITE.text(), site);
-              Resource document = documents.get(key);
-              if (document != null && !document.equals(policy.resources().get(key))) {
-                Set<String> taken =
-                    byDocument.computeIfAbsent(document.body(), first -> new TreeSet<>());
-                if (taken.size() < FleetSummary.MIN_LEAVES) {
-                  taken.add(site);
-                }
-              }
-            });
+        .forEach(site -> {
+          ResourceKey key = new ResourceKey(Kind.SITE.text(), site);
+          Resource document = documents.get(key);
+          if (document != null && !document.equals(policy.resources().get(key))) {
+            Set<String> taken =
+                byDocument.computeIfAbsent(document.body(), first -> new TreeSet<>());
+            if (taken.size() < FleetSummary.MIN_LEAVES) {
+              taken.add(site);
+            }
+          }
+        });
     return byDocument.values().stream().flatMap(Set::stream).toList();
   }
 

@@ -47,12 +47,11 @@ public record InitialEnrollments(Enrollments known, @Nullable Founding founding)
       kept =
           Optional.of(
               derive(file, copy)
-                  .orElseThrow(
-                      () ->
-                          new ConfigException(
-                              e.getMessage()
-                                  + ", and so is the copy of policy beside it; restore the directory from a backup, or join in a new one: `rhizome join TOKEN DIR`",
-                              e)));
+                  .orElseThrow(() ->
+                      new ConfigException(
+                          e.getMessage()
+                              + ", and so is the copy of policy beside it; restore the directory from a backup, or join in a new one: `rhizome join TOKEN DIR`",
+                          e)));
     }
     if (kept.isPresent()) {
       return new InitialEnrollments(kept.get(), null);

@@ -104,18 +104,17 @@ public final class JoinHandler {
               "too many nodes are joining through this leaf; try again in ten minutes, or use a token from the head office"));
     }
     return findEnrollment(joiner)
-        .thenCompose(
-            enrolled ->
-                enrolled
-                    ? enroll(joiner, statement, request)
-                    : withToken(
-                        request,
-                        policy -> {
-                          // Verify the token first, so that outsiders cannot fill the bounded set
-                          // of used nonces.
-                          TokenBody unused = signedToken(policy, request);
-                          return enroll(joiner, statement, request);
-                        }));
+        .thenCompose(enrolled ->
+            enrolled
+                ? enroll(joiner, statement, request)
+                : withToken(
+                    request,
+                    policy -> {
+                      // Verify the token first, so that outsiders cannot fill the bounded set
+                      // of used nonces.
+                      TokenBody unused = signedToken(policy, request);
+                      return enroll(joiner, statement, request);
+                    }));
   }
 
   private synchronized boolean takeLookup() {
@@ -144,14 +143,13 @@ public final class JoinHandler {
     }
     return store
         .snapshotWith(token)
-        .thenCompose(
-            policy -> {
-              try {
-                return step.run(policy);
-              } catch (PolicyException | IllegalArgumentException e) {
-                return refused(e);
-              }
-            });
+        .thenCompose(policy -> {
+          try {
+            return step.run(policy);
+          } catch (PolicyException | IllegalArgumentException e) {
+            return refused(e);
+          }
+        });
   }
 
   private CompletionStage<Void> enroll(
@@ -199,18 +197,17 @@ public final class JoinHandler {
       PublicKey joiner, JoinStatement statement, JoinRequest request, int left) {
     // A joiner that is enrolled is retrying after a lost response.
     return findEnrollment(joiner)
-        .thenCompose(
-            enrolled ->
-                enrolled
-                    ? CompletableFuture.completedFuture(null)
-                    : withToken(
-                        request,
-                        policy ->
-                            propose(
-                                proposal(policy, joiner, statement, request),
-                                left > 1
-                                    ? () -> attempt(joiner, statement, request, left - 1)
-                                    : null)));
+        .thenCompose(enrolled ->
+            enrolled
+                ? CompletableFuture.completedFuture(null)
+                : withToken(
+                    request,
+                    policy ->
+                        propose(
+                            proposal(policy, joiner, statement, request),
+                            left > 1
+                                ? () -> attempt(joiner, statement, request, left - 1)
+                                : null)));
   }
 
   private CompletionStage<Void> propose(
@@ -218,19 +215,18 @@ public final class JoinHandler {
     return store
         .propose(proposal)
         .handle((joined, failure) -> failure)
-        .thenCompose(
-            failure -> {
-              if (failure == null) {
-                return CompletableFuture.completedFuture(null);
-              }
-              Throwable cause = PolicyException.cause(failure);
-              boolean conflict =
-                  cause instanceof PolicyException refused && refused.code() == Code.CONFLICT;
-              return conflict && retry != null
-                  ? CompletableFuture.runAsync(() -> {}, runtime.delayed(PAUSE))
-                      .thenComposeAsync(paused -> retry.get(), blocking)
-                  : CompletableFuture.failedFuture(withReason(cause, proposal));
-            });
+        .thenCompose(failure -> {
+          if (failure == null) {
+            return CompletableFuture.completedFuture(null);
+          }
+          Throwable cause = PolicyException.cause(failure);
+          boolean conflict =
+              cause instanceof PolicyException refused && refused.code() == Code.CONFLICT;
+          return conflict && retry != null
+              ? CompletableFuture.runAsync(() -> {}, runtime.delayed(PAUSE))
+                  .thenComposeAsync(paused -> retry.get(), blocking)
+              : CompletableFuture.failedFuture(withReason(cause, proposal));
+        });
   }
 
   /** The voters answer with words only, so this node finds the reason in its own policy. */

@@ -50,11 +50,10 @@ public final class JoinText {
       }
       token
           .getSeedsList()
-          .forEach(
-              seed -> {
-                var unused = addresses(seed);
-                NodeId.of(seed.getNode().toByteArray());
-              });
+          .forEach(seed -> {
+            var unused = addresses(seed);
+            NodeId.of(seed.getNode().toByteArray());
+          });
       return token;
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
       throw new ConfigException(

@@ -158,12 +158,11 @@ public final class MeshRules implements ProposalGuard {
   /** Verifies that an operator signed a proposal, itself or through a sign-in of any age. */
   public static boolean signedByOperator(PublicKey operator, Proposal proposal) {
     return Delegation.in(proposal.proof().signature().toArray())
-        .map(
-            delegation ->
-                delegation.signs(
-                    proposal.signedBytes().toArray(),
-                    proposal.mesh(),
-                    (grant, signature) -> PublicKeys.verify(operator, grant, signature)))
+        .map(delegation ->
+            delegation.signs(
+                proposal.signedBytes().toArray(),
+                proposal.mesh(),
+                (grant, signature) -> PublicKeys.verify(operator, grant, signature)))
         .orElseGet(() -> signedBy(operator, proposal));
   }
 

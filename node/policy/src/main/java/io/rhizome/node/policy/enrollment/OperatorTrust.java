@@ -98,14 +98,12 @@ public record OperatorTrust(PolicyImage policy) {
 
   private boolean isSigned(SignatureHandover handover) {
     return keyOf(handover.heir())
-        .filter(
-            key ->
-                SIGNED
-                    .asMap()
-                    .computeIfAbsent(
-                        handover,
-                        each ->
-                            PublicKeys.verify(key, each.signedBytes(), each.signature().toArray())))
+        .filter(key ->
+            SIGNED
+                .asMap()
+                .computeIfAbsent(
+                    handover,
+                    each -> PublicKeys.verify(key, each.signedBytes(), each.signature().toArray())))
         .isPresent();
   }
 

@@ -66,9 +66,8 @@ public final class SuccessionRules {
     }
     Change next =
         proposal.changes().stream()
-            .filter(
-                change ->
-                    change.body() != null && change.key().kind().equals(EnrollmentKind.NODE.text()))
+            .filter(change ->
+                change.body() != null && change.key().kind().equals(EnrollmentKind.NODE.text()))
             .findFirst()
             .orElseThrow(
                 () -> MeshRules.denied("a node may leave or replace its own key, nothing else"));
@@ -82,9 +81,8 @@ public final class SuccessionRules {
   private static boolean isDone(PolicySnapshot policy, Proposal proposal, NodeId old) {
     return policy.resources().containsKey(EnrollmentKind.REVOKED.key(old))
         && proposal.changes().stream()
-            .anyMatch(
-                change ->
-                    change.body() == null && change.key().equals(EnrollmentKind.NODE.key(old)));
+            .anyMatch(change ->
+                change.body() == null && change.key().equals(EnrollmentKind.NODE.key(old)));
   }
 
   private static List<Change> sorted(List<Change> changes) {

@@ -40,19 +40,18 @@ public record TokenBody(
     if (uses < 0 || uses > MAX_USES) {
       throw new IllegalArgumentException("uses: 0 to %d, not %d".formatted(MAX_USES, uses));
     }
-    labels.forEach(
-        (label, values) -> {
-          if (!EnrolledMembers.LABELS.contains(label)) {
-            throw new IllegalArgumentException(
-                "label '%s' is not one of %s"
-                    .formatted(label, String.join(", ", EnrolledMembers.LABELS)));
-          }
-          if (values.isEmpty() || values.size() > MAX_VALUES) {
-            throw new IllegalArgumentException(
-                "label %s: 1 to %d values to choose from".formatted(label, MAX_VALUES));
-          }
-          values.forEach(value -> EnrollmentJson.requireName("label " + label, value));
-        });
+    labels.forEach((label, values) -> {
+      if (!EnrolledMembers.LABELS.contains(label)) {
+        throw new IllegalArgumentException(
+            "label '%s' is not one of %s"
+                .formatted(label, String.join(", ", EnrolledMembers.LABELS)));
+      }
+      if (values.isEmpty() || values.size() > MAX_VALUES) {
+        throw new IllegalArgumentException(
+            "label %s: 1 to %d values to choose from".formatted(label, MAX_VALUES));
+      }
+      values.forEach(value -> EnrollmentJson.requireName("label " + label, value));
+    });
   }
 
   /** Creates a token that grants all rights. */
@@ -77,11 +76,10 @@ public record TokenBody(
     body.put("expires", expiresMillis);
     body.put("key", Base64.getEncoder().encodeToString(key.toArray()));
     ObjectNode claims = body.putObject("labels");
-    labels.forEach(
-        (label, values) -> {
-          ArrayNode choices = claims.putArray(label);
-          values.forEach(choices::add);
-        });
+    labels.forEach((label, values) -> {
+      ArrayNode choices = claims.putArray(label);
+      values.forEach(choices::add);
+    });
     if (rights.equals(NodeRights.ALL)) {
       body.put("uses", uses);
     } else {
@@ -99,12 +97,11 @@ public record TokenBody(
       SortedMap<String, List<String>> labels = new TreeMap<>();
       json.path("labels")
           .properties()
-          .forEach(
-              field -> {
-                List<String> values = new ArrayList<>();
-                field.getValue().forEach(value -> values.add(value.asText()));
-                labels.put(field.getKey(), values);
-              });
+          .forEach(field -> {
+            List<String> values = new ArrayList<>();
+            field.getValue().forEach(value -> values.add(value.asText()));
+            labels.put(field.getKey(), values);
+          });
       byte[] publicKey = Base64.getDecoder().decode(json.path("key").asText());
       TokenBody token =
           new TokenBody(

@@ -47,27 +47,24 @@ public final class ApplyWarnings {
     Map<ResourceKey, JsonNode> specs = new TreeMap<>();
     policy
         .resources()
-        .forEach(
-            (key, resource) -> {
-              if (Kind.of(key.kind()).isPresent()) {
-                specs.put(key, CanonicalJson.read(resource.body()));
-              }
-            });
+        .forEach((key, resource) -> {
+          if (Kind.of(key.kind()).isPresent()) {
+            specs.put(key, CanonicalJson.read(resource.body()));
+          }
+        });
     FleetModels models = new FleetModels(nodes);
     Fleet before = new Fleet(nodes, models, specs);
     Set<ResourceKey> others = new TreeSet<>(specs.keySet());
-    documents.forEach(
-        document -> {
-          specs.put(document.key(), CanonicalJson.read(document.body()));
-          others.remove(document.key());
-        });
+    documents.forEach(document -> {
+      specs.put(document.key(), CanonicalJson.read(document.body()));
+      others.remove(document.key());
+    });
     Fleet after = new Fleet(nodes, models, specs);
     Stream<String> own =
         documents.stream()
-            .flatMap(
-                document ->
-                    Stream.of(
-                        restart(document, policy).stream(), check(document.key(), after).stream()))
+            .flatMap(document ->
+                Stream.of(
+                    restart(document, policy).stream(), check(document.key(), after).stream()))
             .flatMap(warnings -> warnings);
     Stream<String> caused =
         others.stream().limit(MAX_RECHECKED).flatMap(key -> newWarnings(key, before, after));
@@ -145,13 +142,12 @@ public final class ApplyWarnings {
     return Stream.concat(
         first,
         FallbackSpec.of(spec).models().stream()
-            .flatMap(
-                other ->
-                    fleet.modelOf(other).equals(other)
-                        ? fleet.unknownOwnModel("spec.fallback", other)
-                        : Stream.of(
-                            "spec.fallback: '%s' is an alias, and is skipped; write its model's own name, '%s'"
-                                .formatted(other, fleet.modelOf(other)))));
+            .flatMap(other ->
+                fleet.modelOf(other).equals(other)
+                    ? fleet.unknownOwnModel("spec.fallback", other)
+                    : Stream.of(
+                        "spec.fallback: '%s' is an alias, and is skipped; write its model's own name, '%s'"
+                            .formatted(other, fleet.modelOf(other)))));
   }
 
   private static Stream<String> tenant(List<String> models, Fleet fleet) {
@@ -168,10 +164,9 @@ public final class ApplyWarnings {
     }
     return FallbackSpec.of(model).models().stream()
         .filter(other -> !allowed.contains(other))
-        .map(
-            other ->
-                "spec.models lacks '%s', so the tenant's requests for '%s' skip that fallback; add it to let them fall back"
-                    .formatted(other, name));
+        .map(other ->
+            "spec.models lacks '%s', so the tenant's requests for '%s' skip that fallback; add it to let them fall back"
+                .formatted(other, name));
   }
 
   private static Stream<String> mesh(JsonNode spec, Fleet fleet) {
@@ -189,10 +184,9 @@ public final class ApplyWarnings {
             ? fleet.unknownSites("spec.sites", spec.path("sites").asText())
             : fleet.unknownSite("name", name),
         spec.path("links").findValuesAsText("to").stream()
-            .flatMap(
-                to ->
-                    Fleet.unknown(
-                        "spec.links: there is no site", to, fleet.places().map(Place::site))));
+            .flatMap(to ->
+                Fleet.unknown(
+                    "spec.links: there is no site", to, fleet.places().map(Place::site))));
   }
 
   private static String withShareHint(String site, String warning) {
@@ -207,12 +201,11 @@ public final class ApplyWarnings {
     JsonNode waves = spec.json().path("waves");
     for (JsonNode wave : waves) {
       Fleet.texts(wave.path("sites"))
-          .forEach(
-              site ->
-                  fleet
-                      .unknownSites("spec.waves", site)
-                      .map(warning -> withShareHint(site, warning))
-                      .forEach(warnings::add));
+          .forEach(site ->
+              fleet
+                  .unknownSites("spec.waves", site)
+                  .map(warning -> withShareHint(site, warning))
+                  .forEach(warnings::add));
     }
     if (waves.isEmpty() && spec.json().path("approval").asText().equals("manual")) {
       warnings.add(
@@ -232,19 +225,18 @@ public final class ApplyWarnings {
     }
     fleet
         .specs(Kind.MODEL)
-        .forEach(
-            (name, alias) -> {
-              List<String> versions = Fleet.texts(alias.path("versions"));
-              if (fleet.modelOf(name).equals(model)
-                  && (alias.has("traffic")
-                      || (!versions.isEmpty()
-                          && !versions.containsAll(
-                              List.of(Long.toString(spec.from()), Long.toString(spec.to())))))) {
-                warnings.add(
-                    "Model/%s does not follow it; to follow, it must list both versions and have no traffic split"
-                        .formatted(name));
-              }
-            });
+        .forEach((name, alias) -> {
+          List<String> versions = Fleet.texts(alias.path("versions"));
+          if (fleet.modelOf(name).equals(model)
+              && (alias.has("traffic")
+                  || (!versions.isEmpty()
+                      && !versions.containsAll(
+                          List.of(Long.toString(spec.from()), Long.toString(spec.to())))))) {
+            warnings.add(
+                "Model/%s does not follow it; to follow, it must list both versions and have no traffic split"
+                    .formatted(name));
+          }
+        });
     return warnings.stream();
   }
 
@@ -259,9 +251,8 @@ public final class ApplyWarnings {
         .map(old -> RolloutSpec.of(old.body()))
         .filter(before -> after.continues(before) && after.verdict().isEmpty())
         .filter(before -> !after.hasSettingsOf(before) || before.verdict().equals("revert"))
-        .map(
-            before ->
-                document.key()
-                    + ": unless the rollout has completed, this change starts it again, also after a revert");
+        .map(before ->
+            document.key()
+                + ": unless the rollout has completed, this change starts it again, also after a revert");
   }
 }

@@ -40,11 +40,10 @@ final class Fleet {
   Fleet(List<FleetNode> nodes, FleetModels models, Map<ResourceKey, JsonNode> documents) {
     this.nodes = nodes;
     this.models = models;
-    documents.forEach(
-        (key, spec) ->
-            specs
-                .computeIfAbsent(Kind.parse(key.kind()), any -> new TreeMap<>())
-                .put(key.name(), spec));
+    documents.forEach((key, spec) ->
+        specs
+            .computeIfAbsent(Kind.parse(key.kind()), any -> new TreeMap<>())
+            .put(key.name(), spec));
     SitePatterns.match(
             specs(Kind.SITE),
             spec -> spec.path("sites").asText(),

@@ -19,10 +19,9 @@ public record FleetNode(
   /** Lists the members that this node knows. */
   public static List<FleetNode> all(KnownMembers members) {
     return members.all().stream()
-        .map(
-            member ->
-                new FleetNode(
-                    member.id().toString(), member.present(), member.labels(), member.models()))
+        .map(member ->
+            new FleetNode(
+                member.id().toString(), member.present(), member.labels(), member.models()))
         .toList();
   }
 
@@ -33,15 +32,14 @@ public record FleetNode(
         Set.of("ALIVE", "SUSPECT").contains(node.getStatus()),
         node.getLabelsMap(),
         node.getModelsList().stream()
-            .map(
-                held ->
-                    new Residency(
-                        held.getName(),
-                        held.getVersion(),
-                        held.getManifestId(),
-                        held.getState().equals("STORED")
-                            ? Residency.State.STORED
-                            : Residency.State.READY))
+            .map(held ->
+                new Residency(
+                    held.getName(),
+                    held.getVersion(),
+                    held.getManifestId(),
+                    held.getState().equals("STORED")
+                        ? Residency.State.STORED
+                        : Residency.State.READY))
             .toList());
   }
 

@@ -33,11 +33,10 @@ final class PipelineWarnings {
       aliasedNames(step, fleet)
           .filter(names -> !fleet.rulesFor(names).confinesLike(wanted))
           .findFirst()
-          .ifPresent(
-              names ->
-                  warnings.add(
-                      "a Route restricts it more than its step '%s', so its inputs are refused; add the same Route for '%s'"
-                          .formatted(step, names.get(0))));
+          .ifPresent(names ->
+              warnings.add(
+                  "a Route restricts it more than its step '%s', so its inputs are refused; add the same Route for '%s'"
+                      .formatted(step, names.get(0))));
     }
     if (spec.source() == null) {
       if (fleet.models.names().contains(spec.name())) {
@@ -88,15 +87,13 @@ final class PipelineWarnings {
     JsonNode spec = others.remove(pipeline);
     List<BrokerClient.Use> own = spec == null ? List.of() : BrokerClient.usesIn(spec);
     return others.entrySet().stream()
-        .flatMap(
-            other ->
-                BrokerClient.usesIn(other.getValue()).stream()
-                    .filter(use -> own.stream().anyMatch(use::collidesWith))
-                    .limit(1)
-                    .map(
-                        use ->
-                            "pipeline '%s' also has the clientId '%s', so they would end each other's connections and lose messages; give each its own"
-                                .formatted(other.getKey(), use.id())));
+        .flatMap(other ->
+            BrokerClient.usesIn(other.getValue()).stream()
+                .filter(use -> own.stream().anyMatch(use::collidesWith))
+                .limit(1)
+                .map(use ->
+                    "pipeline '%s' also has the clientId '%s', so they would end each other's connections and lose messages; give each its own"
+                        .formatted(other.getKey(), use.id())));
   }
 
   /** Warns of other pipelines that would overwrite a sink's availability. */
@@ -105,27 +102,23 @@ final class PipelineWarnings {
     String availability = SinkTopics.of(spec, own).availability();
     return fleet.specs(Kind.PIPELINE).entrySet().stream()
         .filter(other -> !other.getKey().equals(spec.name()))
-        .filter(
-            other ->
-                other
-                    .getValue()
-                    .path("sinks")
-                    .valueStream()
-                    .anyMatch(
-                        sink ->
-                            (sink.path("retain").asBoolean()
-                                    || sink.path("homeAssistant").asBoolean())
-                                && sink.path("mqtt").asText().equals(own.broker().url().toString())
-                                && new SinkTopics(
-                                        other.getKey(),
-                                        sink.path("topic").asText(),
-                                        other.getValue().at("/source/topic").asText())
-                                    .availability()
-                                    .equals(availability)))
-        .map(
-            other ->
-                "spec.sinks: pipeline '%s' also retains '%s'; give each a topic of its own"
-                    .formatted(other.getKey(), availability));
+        .filter(other ->
+            other
+                .getValue()
+                .path("sinks")
+                .valueStream()
+                .anyMatch(sink ->
+                    (sink.path("retain").asBoolean() || sink.path("homeAssistant").asBoolean())
+                        && sink.path("mqtt").asText().equals(own.broker().url().toString())
+                        && new SinkTopics(
+                                other.getKey(),
+                                sink.path("topic").asText(),
+                                other.getValue().at("/source/topic").asText())
+                            .availability()
+                            .equals(availability)))
+        .map(other ->
+            "spec.sinks: pipeline '%s' also retains '%s'; give each a topic of its own"
+                .formatted(other.getKey(), availability));
   }
 
   /** Lists the names of each request of a step that carries another alias than the pipeline. */
@@ -136,9 +129,8 @@ final class PipelineWarnings {
         called == null || called.has("source")
             ? Stream.empty()
             : PipelineSpec.read(model, called).models().stream()
-                .map(
-                    one ->
-                        List.of(fleet.modelOf(one).equals(one) ? step : one, fleet.modelOf(one)));
+                .map(one ->
+                    List.of(fleet.modelOf(one).equals(one) ? step : one, fleet.modelOf(one)));
     return model.equals(step) ? inner : Stream.concat(Stream.of(List.of(step, model)), inner);
   }
 }

@@ -25,10 +25,8 @@ final class PlacementWarnings {
       LabelExpression selector = LabelExpression.parse(spec.nodes());
       selector
           .namedValues()
-          .forEach(
-              (label, values) ->
-                  values.forEach(
-                      value -> unknownLabel(label, value, fleet).forEach(warnings::add)));
+          .forEach((label, values) ->
+              values.forEach(value -> unknownLabel(label, value, fleet).forEach(warnings::add)));
       selected = selected.stream().filter(node -> selector.matches(fleet.labels(node))).toList();
     }
     RouteRules rules = fleet.rulesFor(List.of(spec.model(), fleet.modelOf(spec.model())));

@@ -118,11 +118,8 @@ public record WaveSites(List<Set<String>> waves, Set<Integer> selected) {
   /** Returns the last site of each wave that selects any, and an empty text for the others. */
   List<String> ends() {
     return IntStream.range(0, waves.size())
-        .mapToObj(
-            wave ->
-                selected.contains(wave)
-                    ? waves.get(wave).stream().reduce("", (one, next) -> next)
-                    : "")
+        .mapToObj(wave ->
+            selected.contains(wave) ? waves.get(wave).stream().reduce("", (one, next) -> next) : "")
         .toList();
   }
 
@@ -133,10 +130,9 @@ public record WaveSites(List<Set<String>> waves, Set<Integer> selected) {
   private static List<String> matching(String model, List<String> entries, Set<String> enrolled) {
     List<Pattern> patterns = entries.stream().map(Glob::compile).toList();
     return enrolled.stream()
-        .filter(
-            site ->
-                patterns.isEmpty()
-                    || patterns.stream().anyMatch(pattern -> pattern.matcher(site).matches()))
+        .filter(site ->
+            patterns.isEmpty()
+                || patterns.stream().anyMatch(pattern -> pattern.matcher(site).matches()))
         .sorted(
             Comparator.comparingLong((String site) -> Rendezvous.key(model + "/" + site))
                 .thenComparing(Comparator.naturalOrder()))

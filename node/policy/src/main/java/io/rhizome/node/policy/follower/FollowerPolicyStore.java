@@ -276,15 +276,14 @@ public final class FollowerPolicyStore implements PolicyStore {
    */
   public CompletionStage<Void> restart(List<NodeId> known, UnaryOperator<PolicyImage> state) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    post(
-        () -> {
-          try {
-            restartAt(new FollowerCopy(known, state.apply(image())));
-            done.complete(null);
-          } catch (IOException | RuntimeException e) {
-            done.completeExceptionally(e);
-          }
-        });
+    post(() -> {
+      try {
+        restartAt(new FollowerCopy(known, state.apply(image())));
+        done.complete(null);
+      } catch (IOException | RuntimeException e) {
+        done.completeExceptionally(e);
+      }
+    });
     return done;
   }
 
@@ -308,37 +307,34 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   /** Sets the voters if none are known. A voter's own report replaces them. */
   public void onVoters(List<NodeId> known) {
-    post(
-        () -> {
-          if (voters.isEmpty()) {
-            voters(known);
-          }
-        });
+    post(() -> {
+      if (voters.isEmpty()) {
+        voters(known);
+      }
+    });
   }
 
   /** Replaces the voters unconditionally and ends the current stream. */
   public void onNewVoters(List<NodeId> only) {
-    post(
-        () -> {
-          voters(only);
-          Stream following = stream;
-          if (following != null) {
-            following.end("a newer epoch replaced the voters");
-          }
-        });
+    post(() -> {
+      voters(only);
+      Stream following = stream;
+      if (following != null) {
+        following.end("a newer epoch replaced the voters");
+      }
+    });
   }
 
   /** Tries these voters next, unless a voter with a majority, or one of them, is being followed. */
   public void onReferral(List<NodeId> referred) {
-    post(
-        () -> {
-          if (stream != null && !current && !referred.contains(stream.voter)) {
-            stream.end("other voters have replaced it");
-          }
-          if (stream == null) {
-            following.onReferral(referred, nanoTime.getAsLong());
-          }
-        });
+    post(() -> {
+      if (stream != null && !current && !referred.contains(stream.voter)) {
+        stream.end("other voters have replaced it");
+      }
+      if (stream == null) {
+        following.onReferral(referred, nanoTime.getAsLong());
+      }
+    });
   }
 
   /**
@@ -347,17 +343,16 @@ public final class FollowerPolicyStore implements PolicyStore {
    */
   public CompletionStage<Void> adopt(PolicyImage delivered) {
     CompletableFuture<Void> shown = new CompletableFuture<>();
-    post(
-        () -> {
-          try {
-            if (delivered.snapshot().version() > snapshot().version()) {
-              showDelivered(delivered);
-            }
-            shown.complete(null);
-          } catch (PolicyException | RuntimeException e) {
-            shown.completeExceptionally(e);
-          }
-        });
+    post(() -> {
+      try {
+        if (delivered.snapshot().version() > snapshot().version()) {
+          showDelivered(delivered);
+        }
+        shown.complete(null);
+      } catch (PolicyException | RuntimeException e) {
+        shown.completeExceptionally(e);
+      }
+    });
     return shown;
   }
 
@@ -394,14 +389,13 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   /** Handles an event on the store's thread. */
   private void post(Runnable event) {
-    thread.execute(
-        () -> {
-          try {
-            event.run();
-          } finally {
-            tickIfWaiting();
-          }
-        });
+    thread.execute(() -> {
+      try {
+        event.run();
+      } finally {
+        tickIfWaiting();
+      }
+    });
   }
 
   private void tickIfWaiting() {
@@ -592,32 +586,30 @@ public final class FollowerPolicyStore implements PolicyStore {
 
     @Override
     public void onVoting(PolicySource.Voting voting) {
-      runIfCurrent(
-          () -> {
-            voters = voting.voters();
-            following.onReport(voting, nanoTime.getAsLong());
-            confirm(voting);
-            onAnnounced(voting);
-            reportIfAhead(voting);
-            show();
-            if (!voting.voters().contains(voter)) {
-              end("it has no vote any more");
-            }
-          });
+      runIfCurrent(() -> {
+        voters = voting.voters();
+        following.onReport(voting, nanoTime.getAsLong());
+        confirm(voting);
+        onAnnounced(voting);
+        reportIfAhead(voting);
+        show();
+        if (!voting.voters().contains(voter)) {
+          end("it has no vote any more");
+        }
+      });
     }
 
     @Override
     public void onImage(PolicyImage image) {
-      runIfCurrent(
-          () -> {
-            try {
-              machine.onImage(voter, image, image());
-              tookImage |= image.snapshot().lacksFarNodes() || snapshot().lacksFarNodes();
-              show();
-            } catch (PolicyException e) {
-              refuse(e);
-            }
-          });
+      runIfCurrent(() -> {
+        try {
+          machine.onImage(voter, image, image());
+          tookImage |= image.snapshot().lacksFarNodes() || snapshot().lacksFarNodes();
+          show();
+        } catch (PolicyException e) {
+          refuse(e);
+        }
+      });
     }
 
     @Override
@@ -627,33 +619,31 @@ public final class FollowerPolicyStore implements PolicyStore {
 
     @Override
     public void onRecord(PolicyRecord record, Bytes digest) {
-      runIfCurrent(
-          () -> {
-            long next = machine.version() + 1;
-            boolean skips = record.version() > next && machine.image().snapshot().lacksFarNodes();
-            if (record.version() != next && !skips) {
-              end("it sent version %d instead of %d".formatted(record.version(), next));
-              return;
-            }
-            try {
-              machine.onRecord(voter, record, digest);
-              show();
-            } catch (PolicyException e) {
-              refuse(e);
-            }
-          });
+      runIfCurrent(() -> {
+        long next = machine.version() + 1;
+        boolean skips = record.version() > next && machine.image().snapshot().lacksFarNodes();
+        if (record.version() != next && !skips) {
+          end("it sent version %d instead of %d".formatted(record.version(), next));
+          return;
+        }
+        try {
+          machine.onRecord(voter, record, digest);
+          show();
+        } catch (PolicyException e) {
+          refuse(e);
+        }
+      });
     }
 
     @Override
     public void onDigest(Bytes digest) {
-      runIfCurrent(
-          () -> {
-            try {
-              machine.onDigest(voter, digest);
-            } catch (PolicyException e) {
-              refuse(e);
-            }
-          });
+      runIfCurrent(() -> {
+        try {
+          machine.onDigest(voter, digest);
+        } catch (PolicyException e) {
+          refuse(e);
+        }
+      });
     }
 
     private void refuse(PolicyException why) {
@@ -667,14 +657,13 @@ public final class FollowerPolicyStore implements PolicyStore {
     }
 
     private void runIfCurrent(Runnable event) {
-      post(
-          () -> {
-            if (stream == this) {
-              following.onProgress();
-              owesSinceNanos = OptionalLong.empty();
-              event.run();
-            }
-          });
+      post(() -> {
+        if (stream == this) {
+          following.onProgress();
+          owesSinceNanos = OptionalLong.empty();
+          event.run();
+        }
+      });
     }
 
     private void end(String why) {

@@ -80,11 +80,10 @@ final class FullPolicyFetcher {
             WAIT_SECONDS,
             TimeUnit.SECONDS);
     return reached
-        .whenComplete(
-            (done, failure) -> {
-              stop.run();
-              limit.cancel(false);
-            })
+        .whenComplete((done, failure) -> {
+          stop.run();
+          limit.cancel(false);
+        })
         .thenApply(done -> store.image());
   }
 

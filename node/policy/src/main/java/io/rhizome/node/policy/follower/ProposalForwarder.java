@@ -81,11 +81,10 @@ final class ProposalForwarder {
       var verdict = scheduler.schedule(round::onVerdict, VERDICT_MILLIS, TimeUnit.MILLISECONDS);
       round.ask(1);
       var unused =
-          round.result.whenComplete(
-              (version, failure) -> {
-                others.cancel(false);
-                verdict.cancel(false);
-              });
+          round.result.whenComplete((version, failure) -> {
+            others.cancel(false);
+            verdict.cancel(false);
+          });
       return round.result;
     } catch (RejectedExecutionException e) {
       return CompletableFuture.failedFuture(

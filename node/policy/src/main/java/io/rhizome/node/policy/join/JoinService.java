@@ -92,18 +92,16 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     var unused =
         handler
             .join(joiner, request)
-            .thenCompose(
-                joined ->
-                    voters.enrollments().encodeForJoiner(NodeId.ofPublicKey(joiner.getEncoded())))
-            .whenComplete(
-                (enrollments, failure) -> {
-                  if (failure != null) {
-                    observer.onError(status(failure));
-                  } else {
-                    observer.onNext(joinResponse(enrollments));
-                    observer.onCompleted();
-                  }
-                });
+            .thenCompose(joined ->
+                voters.enrollments().encodeForJoiner(NodeId.ofPublicKey(joiner.getEncoded())))
+            .whenComplete((enrollments, failure) -> {
+              if (failure != null) {
+                observer.onError(status(failure));
+              } else {
+                observer.onNext(joinResponse(enrollments));
+                observer.onCompleted();
+              }
+            });
   }
 
   private static StatusRuntimeException status(Throwable failure) {

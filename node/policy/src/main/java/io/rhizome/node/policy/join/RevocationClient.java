@@ -64,17 +64,16 @@ public final class RevocationClient {
                 address,
                 JoinServiceGrpc.getGetMeshKeyMethod(),
                 GetMeshKeyRequest.getDefaultInstance())
-            .whenComplete(
-                (answer, error) -> {
-                  if (error == null) {
-                    return;
-                  }
-                  log.debug("{} did not confirm the admission: {}", address, error.getMessage());
-                  Metadata trailers = Status.trailersFromThrowable(error);
-                  String why = Status.fromThrowable(error).getDescription();
-                  if (trailers != null && trailers.containsKey(REVOKED) && why != null) {
-                    revoked.accept(address, why);
-                  }
-                });
+            .whenComplete((answer, error) -> {
+              if (error == null) {
+                return;
+              }
+              log.debug("{} did not confirm the admission: {}", address, error.getMessage());
+              Metadata trailers = Status.trailersFromThrowable(error);
+              String why = Status.fromThrowable(error).getDescription();
+              if (trailers != null && trailers.containsKey(REVOKED) && why != null) {
+                revoked.accept(address, why);
+              }
+            });
   }
 }

@@ -272,12 +272,11 @@ public final class VoterSearch {
         call.thenAcceptAsync(
                 answer -> onAnswer(answer.peer(), answer.message(), withEnrollments),
                 ports.blocking())
-            .exceptionally(
-                failure -> {
-                  // The node is away, or its answer is malformed.
-                  log.debug("a node named no voters: {}", failure.getMessage());
-                  return null;
-                });
+            .exceptionally(failure -> {
+              // The node is away, or its answer is malformed.
+              log.debug("a node named no voters: {}", failure.getMessage());
+              return null;
+            });
   }
 
   private void onAnswer(NodeId peer, FindVotersResponse answer, boolean withEnrollments) {

@@ -90,13 +90,12 @@ public record EnrollmentExchange(
   /** The offer has no {@code Site} documents that would explain why it leaves a node out. */
   private static PolicyImage withHeldNodes(PolicyImage offered, PolicyImage held) {
     return offered.withMissing(
-        held.select(
-            key ->
-                key.kind().equals(EnrollmentKind.NODE.text())
-                    && !offered
-                        .snapshot()
-                        .resources()
-                        .containsKey(EnrollmentKind.REVOKED.key(key.name()))));
+        held.select(key ->
+            key.kind().equals(EnrollmentKind.NODE.text())
+                && !offered
+                    .snapshot()
+                    .resources()
+                    .containsKey(EnrollmentKind.REVOKED.key(key.name()))));
   }
 
   /** Checks a seed's members against the protection that the token names, if it names one. */

@@ -313,10 +313,9 @@ public final class FarEnrollments {
         || enrollment.witness().map(EnrollmentKind.NODE::key).filter(revokedByOperator).isPresent()
         || enrollment.origin().chain().stream()
             .map(link -> link.proposal().proof())
-            .anyMatch(
-                proof ->
-                    proof.by() == Proof.By.NODE
-                        && revokedByOperator.test(OriginSignatures.signerKey(proof)))
+            .anyMatch(proof ->
+                proof.by() == Proof.By.NODE
+                    && revokedByOperator.test(OriginSignatures.signerKey(proof)))
         || enrollment.seenAt() / EpochStatement.VERSIONS
             < now.policy().version() / EpochStatement.VERSIONS;
   }
@@ -362,13 +361,12 @@ public final class FarEnrollments {
     }
     List<Learned> valid =
         all().stream()
-            .filter(
-                each ->
-                    !isOutdated(each)
-                        && !excerpt
-                            .snapshot()
-                            .resources()
-                            .containsKey(EnrollmentKind.REVOKED.key(each.id())))
+            .filter(each ->
+                !isOutdated(each)
+                    && !excerpt
+                        .snapshot()
+                        .resources()
+                        .containsKey(EnrollmentKind.REVOKED.key(each.id())))
             .toList();
     return excerpt.withMissing(imageOf(0, valid));
   }
@@ -442,10 +440,9 @@ public final class FarEnrollments {
     Predicate<String> isFar = verifier.findFarSites(held, imageOf(0, offered));
     List<Learned> current =
         offered.stream()
-            .filter(
-                each ->
-                    each.id().equals(self.nodeId())
-                        || isFar.test(SitePatterns.siteIn(each.resource().body())))
+            .filter(each ->
+                each.id().equals(self.nodeId())
+                    || isFar.test(SitePatterns.siteIn(each.resource().body())))
             .filter(each -> !isOutdated(each))
             .toList();
     return passes(held, current)

@@ -283,12 +283,11 @@ public final class MeshVerifier implements PolicyVerifier {
     }
     Proposal proposal = origin.proposal();
     return members.operators().stream()
-        .anyMatch(
-            operator ->
-                members.verify(
-                    operator.id(),
-                    proposal.signedBytes().toArray(),
-                    proposal.proof().signature().toArray()));
+        .anyMatch(operator ->
+            members.verify(
+                operator.id(),
+                proposal.signedBytes().toArray(),
+                proposal.proof().signature().toArray()));
   }
 
   private static long newestSignedBasis(PolicyImage image) {

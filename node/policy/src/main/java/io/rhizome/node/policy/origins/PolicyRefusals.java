@@ -72,10 +72,9 @@ public final class PolicyRefusals {
     return Optional.ofNullable(last)
         .filter(refusal -> nanoTime.getAsLong() - refusal.nanos() < SHOWN_NANOS)
         .filter(refusal -> refusal.sender().map(id -> names.apply(id).isPresent()).orElse(true))
-        .map(
-            refusal ->
-                ProblemKind.POLICY_REFUSED.ofThisNode(
-                    refusal.text(),
-                    "revoke the voter that was tampered with; `rhizome policy status` names the voters and the leader. If nodes then stay behind, make all take the policy of a sound voter: `rhizome policy recover --from NODE --force`, and `rhizome policy protect`"));
+        .map(refusal ->
+            ProblemKind.POLICY_REFUSED.ofThisNode(
+                refusal.text(),
+                "revoke the voter that was tampered with; `rhizome policy status` names the voters and the leader. If nodes then stay behind, make all take the policy of a sound voter: `rhizome policy recover --from NODE --force`, and `rhizome policy protect`"));
   }
 }

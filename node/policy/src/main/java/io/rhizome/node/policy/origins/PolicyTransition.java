@@ -277,9 +277,8 @@ final class PolicyTransition {
             .computeIfAbsent(key.kind(), kind -> Origins.tombstones(next.image(), kind))
             .stream()
             .filter(tombstone -> tombstone.getValue().proposal().basis() >= least)
-            .filter(
-                tombstone ->
-                    !held.has(key) || !tombstone.getValue().equals(held.origin(tombstone.getKey())))
+            .filter(tombstone ->
+                !held.has(key) || !tombstone.getValue().equals(held.origin(tombstone.getKey())))
             .count();
     boolean member = MEMBERS.stream().anyMatch(kind -> kind.text().equals(key.kind()));
     if (member || missed < PolicyLimits.MAX_TOMBSTONES / 2) {

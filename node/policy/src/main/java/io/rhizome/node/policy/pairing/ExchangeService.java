@@ -151,11 +151,10 @@ final class ExchangeService extends PairingExchangeServiceGrpc.PairingExchangeSe
         open.offer.commit(purpose, policy).toCompletableFuture().copy();
     return runtime
         .orTimeout(committed, COMMIT_LIMIT)
-        .handle(
-            (version, failure) ->
-                failure == null
-                    ? grant(open, purpose, request.getMachine(), response)
-                    : response.setFailure(explain(failure)).build());
+        .handle((version, failure) ->
+            failure == null
+                ? grant(open, purpose, request.getMachine(), response)
+                : response.setFailure(explain(failure)).build());
   }
 
   private FinishPairingResponse grant(

@@ -41,13 +41,12 @@ public record PairingEndpoints(
     routes.adminPost("pairing/codes", routes.open(this::createCode));
     routes.adminGet(
         "pairing/code",
-        routes.observe(
-            query ->
-                routes.call(
-                    service::getCode,
-                    GetCodeRequest.newBuilder()
-                        .setId(new RequestFields(query, "id").requiredText("id"))
-                        .build())));
+        routes.observe(query ->
+            routes.call(
+                service::getCode,
+                GetCodeRequest.newBuilder()
+                    .setId(new RequestFields(query, "id").requiredText("id"))
+                    .build())));
   }
 
   /** Returns new secrets, which are worthless until an operator has signed their changes. */

@@ -97,13 +97,12 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
             .filter(member -> !member.id().equals(self) && member.status().usable())
             .filter(member -> !NodeAddress.isLoopback(member.state().mesh().host()))
             .limit(MAX_OTHER_SEEDS)
-            .map(
-                member ->
-                    JoinSeed.newBuilder()
-                        .setAddress(member.state().mesh().toString())
-                        .addAllOtherHosts(MemberAddresses.otherHosts(member.state().labels()))
-                        .setNode(ByteString.copyFrom(member.id().bytes()))
-                        .build())
+            .map(member ->
+                JoinSeed.newBuilder()
+                    .setAddress(member.state().mesh().toString())
+                    .addAllOtherHosts(MemberAddresses.otherHosts(member.state().labels()))
+                    .setNode(ByteString.copyFrom(member.id().bytes()))
+                    .build())
             .toList());
   }
 
@@ -154,12 +153,11 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
         codes
             .find(request.getId())
             .map(open -> CompletableFuture.completedFuture(describe(open).build()))
-            .orElseGet(
-                () ->
-                    fail(
-                        Status.NOT_FOUND,
-                        "this node has no code with the id %s; a restart ends all codes"
-                            .formatted(Excerpt.of(request.getId())))),
+            .orElseGet(() ->
+                fail(
+                    Status.NOT_FOUND,
+                    "this node has no code with the id %s; a restart ends all codes"
+                        .formatted(Excerpt.of(request.getId())))),
         observer);
   }
 

@@ -61,14 +61,13 @@ public final class BootstrapProposer {
         store.propose(founding.proposal(self, store.snapshot().version(), runtime.entropy()));
     proposing = true;
     var unused =
-        proposed.whenComplete(
-            (version, failure) -> {
-              if (failure == null) {
-                log.info("the mesh {} is founded", founding.mesh());
-              } else {
-                log.warn("the mesh is not founded yet: {}", failure.getMessage());
-              }
-              thread.execute(() -> proposing = false);
-            });
+        proposed.whenComplete((version, failure) -> {
+          if (failure == null) {
+            log.info("the mesh {} is founded", founding.mesh());
+          } else {
+            log.warn("the mesh is not founded yet: {}", failure.getMessage());
+          }
+          thread.execute(() -> proposing = false);
+        });
   }
 }

@@ -40,19 +40,17 @@ final class EpochExchange {
     usable.stream()
         .filter(node -> !notified.contains(node))
         .limit(MAX_NOTIFIED_AT_ONCE)
-        .forEach(
-            node -> {
-              notified.add(node);
-              var unused =
-                  exchange
-                      .apply(node)
-                      .whenComplete(
-                          (answer, failure) -> {
-                            if (failure != null) {
-                              notified.remove(node);
-                            }
-                          });
-            });
+        .forEach(node -> {
+          notified.add(node);
+          var unused =
+              exchange
+                  .apply(node)
+                  .whenComplete((answer, failure) -> {
+                    if (failure != null) {
+                      notified.remove(node);
+                    }
+                  });
+        });
   }
 
   /** Queries all given nodes. Completes with the successful responses. */

@@ -142,25 +142,24 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   public void propose(ProposeRequest request, StreamObserver<ProposeResponse> observer) {
     var unused =
         lossesOf(request)
-            .whenComplete(
-                (lost, failure) -> {
-                  if (failure != null
-                      && ApiErrors.unwrap(failure) instanceof ServingException refusal) {
-                    observer.onError(
-                        Status.FAILED_PRECONDITION
-                            .withDescription("nothing was changed: " + refusal.getMessage())
-                            .asRuntimeException());
-                  } else if (failure != null) {
-                    observer.onError(PolicyErrors.toStatus(failure));
-                  } else if (lost.isEmpty()) {
-                    ProposalResponder.answer(store, this::check, request, observer);
-                  } else {
-                    observer.onError(
-                        Status.FAILED_PRECONDITION
-                            .withDescription(describe(lost))
-                            .asRuntimeException());
-                  }
-                });
+            .whenComplete((lost, failure) -> {
+              if (failure != null
+                  && ApiErrors.unwrap(failure) instanceof ServingException refusal) {
+                observer.onError(
+                    Status.FAILED_PRECONDITION
+                        .withDescription("nothing was changed: " + refusal.getMessage())
+                        .asRuntimeException());
+              } else if (failure != null) {
+                observer.onError(PolicyErrors.toStatus(failure));
+              } else if (lost.isEmpty()) {
+                ProposalResponder.answer(store, this::check, request, observer);
+              } else {
+                observer.onError(
+                    Status.FAILED_PRECONDITION
+                        .withDescription(describe(lost))
+                        .asRuntimeException());
+              }
+            });
   }
 
   private CompletableFuture<List<String>> lossesOf(ProposeRequest request) {
@@ -169,11 +168,10 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
       if (!proposal.isEndorsement()) {
         return vectors
             .of(proposal, request.getReplaceVectors())
-            .thenCompose(
-                passed ->
-                    request.getForce()
-                        ? CompletableFuture.completedFuture(List.of())
-                        : losses.of(proposal));
+            .thenCompose(passed ->
+                request.getForce()
+                    ? CompletableFuture.completedFuture(List.of())
+                    : losses.of(proposal));
       }
     } catch (IllegalArgumentException malformed) {
       // The responder refuses it, and says why.
@@ -210,19 +208,18 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
     parts.setOnReadyHandler(sender);
     var unused =
         (request.getTakesExcerpt() ? farNodes.addTo(own) : store.whole())
-            .whenComplete(
-                (image, failure) -> {
-                  if (failure == null) {
-                    PolicyImage shown = request.getAsCommitted() ? image : withRevocations(image);
-                    sender.start(
-                        PolicyCodec.encode(withoutSecrets(shown)),
-                        describeOrigins(request.getListsMakers() ? image : PolicyImage.EMPTY)
-                            .addAllDeleted(request.getListsDeleted() ? listDeleted() : List.of())
-                            .build());
-                  } else {
-                    observer.onError(PolicyErrors.toStatus(failure));
-                  }
-                });
+            .whenComplete((image, failure) -> {
+              if (failure == null) {
+                PolicyImage shown = request.getAsCommitted() ? image : withRevocations(image);
+                sender.start(
+                    PolicyCodec.encode(withoutSecrets(shown)),
+                    describeOrigins(request.getListsMakers() ? image : PolicyImage.EMPTY)
+                        .addAllDeleted(request.getListsDeleted() ? listDeleted() : List.of())
+                        .build());
+              } else {
+                observer.onError(PolicyErrors.toStatus(failure));
+              }
+            });
   }
 
   /** Origins may have the mesh key, so a caller gets only their signers. */
@@ -231,24 +228,22 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
     Map<ResourceKey, String> operators = new TreeMap<>();
     image
         .origins()
-        .forEach(
-            (key, origin) -> {
-              if (image.snapshot().resources().containsKey(key)
-                  && !key.kind().equals(EnrollmentKind.REVOKED.text())) {
-                // An operator's changes of its own entry must not hide who enrolled it.
-                origin.chain().stream()
-                    .map(link -> link.proposal().proof())
-                    .filter(
-                        proof ->
-                            proof.by() == Proof.By.OPERATOR && !proof.subject().equals(key.name()))
-                    .findFirst()
-                    .ifPresent(proof -> lists.putMakers(key.toString(), proof.subject()));
-              }
-              origin.chain().stream()
-                  .flatMap(link -> OperatorTrust.changesOfOperators(link).stream())
-                  .filter(change -> change.body() != null)
-                  .forEach(change -> operators.put(change.key(), change.body()));
-            });
+        .forEach((key, origin) -> {
+          if (image.snapshot().resources().containsKey(key)
+              && !key.kind().equals(EnrollmentKind.REVOKED.text())) {
+            // An operator's changes of its own entry must not hide who enrolled it.
+            origin.chain().stream()
+                .map(link -> link.proposal().proof())
+                .filter(
+                    proof -> proof.by() == Proof.By.OPERATOR && !proof.subject().equals(key.name()))
+                .findFirst()
+                .ifPresent(proof -> lists.putMakers(key.toString(), proof.subject()));
+          }
+          origin.chain().stream()
+              .flatMap(link -> OperatorTrust.changesOfOperators(link).stream())
+              .filter(change -> change.body() != null)
+              .forEach(change -> operators.put(change.key(), change.body()));
+        });
     operators.forEach(
         (key, body) -> lists.addFormerKeys(CanonicalJson.read(body).path("key").asText()));
     return lists;
@@ -323,12 +318,11 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   private static PolicyImage withoutSecrets(PolicyImage image) {
     SortedMap<ResourceKey, Resource> resources = new TreeMap<>(image.snapshot().resources());
-    resources.replaceAll(
-        (key, resource) ->
-            secret(key)
-                ? new Resource(
-                    key, resource.version(), HIDDEN, resource.author(), resource.stampMillis())
-                : resource);
+    resources.replaceAll((key, resource) ->
+        secret(key)
+            ? new Resource(
+                key, resource.version(), HIDDEN, resource.author(), resource.stampMillis())
+            : resource);
     return new PolicyImage(
         new PolicySnapshot(image.snapshot().version(), resources),
         image.records().stream().map(PolicyService::withoutSecrets).toList());
@@ -417,14 +411,13 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
         recovery
             .order()
             .recover(order, request.getForce(), newerFrom)
-            .whenComplete(
-                (version, failure) -> {
-                  if (failure != null) {
-                    observer.onError(PolicyErrors.toStatus(failure));
-                  } else {
-                    observer.onNext(RecoverResponse.newBuilder().setVersion(version).build());
-                    observer.onCompleted();
-                  }
-                });
+            .whenComplete((version, failure) -> {
+              if (failure != null) {
+                observer.onError(PolicyErrors.toStatus(failure));
+              } else {
+                observer.onNext(RecoverResponse.newBuilder().setVersion(version).build());
+                observer.onCompleted();
+              }
+            });
   }
 }

@@ -206,21 +206,20 @@ final class QuorumDriver {
   CompletionStage<Long> recover(
       EpochStatement order, boolean force, UnaryOperator<PolicyImage> complete) {
     CompletableFuture<Long> version = new CompletableFuture<>();
-    thread.execute(
-        () -> {
-          try {
-            recovery.check(order, stores.follower().status(), force);
-            if (!state.canRecover()) {
-              throw new PolicyException(
-                  Code.CONFLICT, "this node's vote is changing; try again in some seconds");
-            }
-            recovered = version;
-            completion = complete;
-            execute(state.onRecoveryOrder(order));
-          } catch (PolicyException | RuntimeException e) {
-            version.completeExceptionally(e);
-          }
-        });
+    thread.execute(() -> {
+      try {
+        recovery.check(order, stores.follower().status(), force);
+        if (!state.canRecover()) {
+          throw new PolicyException(
+              Code.CONFLICT, "this node's vote is changing; try again in some seconds");
+        }
+        recovered = version;
+        completion = complete;
+        execute(state.onRecoveryOrder(order));
+      } catch (PolicyException | RuntimeException e) {
+        version.completeExceptionally(e);
+      }
+    });
     return version;
   }
 
@@ -233,14 +232,13 @@ final class QuorumDriver {
 
   private void post(Runnable event) {
     try {
-      thread.execute(
-          () -> {
-            try {
-              event.run();
-            } catch (RuntimeException e) {
-              fail(e);
-            }
-          });
+      thread.execute(() -> {
+        try {
+          event.run();
+        } catch (RuntimeException e) {
+          fail(e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       log.debug("policy is closed");
     }
@@ -302,22 +300,21 @@ final class QuorumDriver {
       return;
     }
     try {
-      blocking.execute(
-          () -> {
-            stepping.readLock().lock();
-            try {
-              if (stopped) {
-                return;
-              }
-              step.run();
-            } catch (IOException | RuntimeException e) {
-              post(() -> fail(e));
-              return;
-            } finally {
-              stepping.readLock().unlock();
-            }
-            runNext(steps, event);
-          });
+      blocking.execute(() -> {
+        stepping.readLock().lock();
+        try {
+          if (stopped) {
+            return;
+          }
+          step.run();
+        } catch (IOException | RuntimeException e) {
+          post(() -> fail(e));
+          return;
+        } finally {
+          stepping.readLock().unlock();
+        }
+        runNext(steps, event);
+      });
     } catch (RejectedExecutionException e) {
       post(() -> fail(new IOException("the queue for disk work is full", e)));
     }
@@ -529,14 +526,13 @@ final class QuorumDriver {
         opened
             .ready()
             .thenCompose(ready -> opened.begin(run.image))
-            .whenComplete(
-                (begun, failure) -> {
-                  if (failure == null) {
-                    finish(run, opened);
-                  } else {
-                    post(() -> fail(failure));
-                  }
-                });
+            .whenComplete((begun, failure) -> {
+              if (failure == null) {
+                finish(run, opened);
+              } else {
+                post(() -> fail(failure));
+              }
+            });
   }
 
   private void finish(RecoveryRun run, VotingPolicyStore opened) {

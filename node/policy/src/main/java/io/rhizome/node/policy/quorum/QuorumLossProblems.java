@@ -98,11 +98,9 @@ public final class QuorumLossProblems {
 
   private static boolean isAbout(Problem problem, List<KnownMember> voters) {
     return voters.stream()
-        .anyMatch(
-            voter ->
-                (problem.is(ProblemKind.NODE_ABSENT) && problem.subject().equals(voter.name()))
-                    || (problem.is(ProblemKind.SITE_ABSENT)
-                        && problem.site().equals(voter.site())));
+        .anyMatch(voter ->
+            (problem.is(ProblemKind.NODE_ABSENT) && problem.subject().equals(voter.name()))
+                || (problem.is(ProblemKind.SITE_ABSENT) && problem.site().equals(voter.site())));
   }
 
   private static Problem rewrite(

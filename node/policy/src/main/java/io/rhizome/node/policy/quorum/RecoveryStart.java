@@ -34,16 +34,15 @@ public record RecoveryStart(
                 .apply(newerFrom)
                 .thenCompose(offered -> verify(order, offered))
                 .exceptionallyCompose(failure -> refuse(newerFrom, failure));
-    return newer.thenCompose(
-        taken ->
-            quorum.recover(
-                order,
-                force,
-                own ->
-                    revocations
-                        .get()
-                        .replaceOperators(
-                            taken.snapshot().version() > own.snapshot().version() ? taken : own)));
+    return newer.thenCompose(taken ->
+        quorum.recover(
+            order,
+            force,
+            own ->
+                revocations
+                    .get()
+                    .replaceOperators(
+                        taken.snapshot().version() > own.snapshot().version() ? taken : own)));
   }
 
   private CompletionStage<PolicyImage> verify(EpochStatement order, PolicyImage offered) {

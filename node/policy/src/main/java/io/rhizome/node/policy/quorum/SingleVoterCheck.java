@@ -59,11 +59,10 @@ final class SingleVoterCheck {
     Map<NodeId, Member> members = ports.membership().get().members();
     List<NodeId> usable =
         others.stream()
-            .filter(
-                id ->
-                    Optional.ofNullable(members.get(id))
-                        .filter(member -> member.status().usable())
-                        .isPresent())
+            .filter(id ->
+                Optional.ofNullable(members.get(id))
+                    .filter(member -> member.status().usable())
+                    .isPresent())
             .toList();
     var unused =
         exchange

@@ -243,12 +243,11 @@ final class VoterPlanner {
     long now = nanoTime.getAsLong();
     boolean hasCore =
         usableSince.entrySet().stream()
-            .anyMatch(
-                node ->
-                    !atLeaf.test(node.getKey())
-                        && !leaving.contains(node.getKey())
-                        && mayGetVote(node.getKey())
-                        && now - node.getValue() >= STABLE_NANOS);
+            .anyMatch(node ->
+                !atLeaf.test(node.getKey())
+                    && !leaving.contains(node.getKey())
+                    && mayGetVote(node.getKey())
+                    && now - node.getValue() >= STABLE_NANOS);
     return id -> leaving.contains(id) || !mayGetVote(id) || (hasCore && atLeaf.test(id));
   }
 

@@ -45,21 +45,20 @@ final class VoterReconciler {
     exchange.announceEpoch(usable, ports.epochs().current().isPresent());
     planner
         .nextStep(status.voters(), DesiredVoterCount.of(policy))
-        .ifPresent(
-            step -> {
-              if (step instanceof VoterPlanner.Step.Invite invite) {
-                log.info("policy: making {} a voter", name(invite.node()));
-                ports.invite().accept(invite.node(), new TreeSet<>(status.voters()));
-              } else if (step instanceof VoterPlanner.Step.Remove remove) {
-                log.warn(
-                    "policy: {} is no longer a voter: it was revoked, may not vote, or has been gone for long",
-                    name(remove.node()));
-                remove(remove.node(), status, leading);
-              } else if (step instanceof VoterPlanner.Step.Retire retire) {
-                log.info("policy: the vote of {} is no longer needed", name(retire.node()));
-                remove(retire.node(), status, leading);
-              }
-            });
+        .ifPresent(step -> {
+          if (step instanceof VoterPlanner.Step.Invite invite) {
+            log.info("policy: making {} a voter", name(invite.node()));
+            ports.invite().accept(invite.node(), new TreeSet<>(status.voters()));
+          } else if (step instanceof VoterPlanner.Step.Remove remove) {
+            log.warn(
+                "policy: {} is no longer a voter: it was revoked, may not vote, or has been gone for long",
+                name(remove.node()));
+            remove(remove.node(), status, leading);
+          } else if (step instanceof VoterPlanner.Step.Retire retire) {
+            log.info("policy: the vote of {} is no longer needed", name(retire.node()));
+            remove(retire.node(), status, leading);
+          }
+        });
   }
 
   /** The node's name and the start of its id. */
@@ -71,15 +70,14 @@ final class VoterReconciler {
     var unused =
         leading
             .remove(gone)
-            .whenComplete(
-                (removed, failure) -> {
-                  if (failure != null) {
-                    log.warn("cannot remove voter {} yet: {}", name(gone), failure.getMessage());
-                  } else if (gone.equals(self)) {
-                    // Only a committed removal lets a voter delete its log.
-                    resign.accept(
-                        leading, status.voters().stream().filter(id -> !id.equals(self)).toList());
-                  }
-                });
+            .whenComplete((removed, failure) -> {
+              if (failure != null) {
+                log.warn("cannot remove voter {} yet: {}", name(gone), failure.getMessage());
+              } else if (gone.equals(self)) {
+                // Only a committed removal lets a voter delete its log.
+                resign.accept(
+                    leading, status.voters().stream().filter(id -> !id.equals(self)).toList());
+              }
+            });
   }
 }

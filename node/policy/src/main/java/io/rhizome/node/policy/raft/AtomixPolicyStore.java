@@ -219,11 +219,10 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
           voter
               .missing()
               .thenAccept(missing -> retryWithout(voter, missing, why))
-              .exceptionally(
-                  error -> {
-                    result.completeExceptionally(error);
-                    return null;
-                  });
+              .exceptionally(error -> {
+                result.completeExceptionally(error);
+                return null;
+              });
     }
 
     private void retryWithout(Voter voter, List<NodeId> missing, String why) {

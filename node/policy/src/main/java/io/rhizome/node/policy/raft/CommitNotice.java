@@ -38,13 +38,12 @@ final class CommitNotice implements RaftInterceptor {
         RaftRpc.COMMAND,
         (request, next) ->
             next.apply(request)
-                .thenApply(
-                    response -> {
-                      if (response.status() == RaftResponse.Status.OK) {
-                        raft.get().getThreadContext().execute(() -> send(response.index()));
-                      }
-                      return response;
-                    }));
+                .thenApply(response -> {
+                  if (response.status() == RaftResponse.Status.OK) {
+                    raft.get().getThreadContext().execute(() -> send(response.index()));
+                  }
+                  return response;
+                }));
   }
 
   private void send(long index) {

@@ -76,27 +76,25 @@ final class ContactTracker implements RaftInterceptor {
       MemberId to, AppendRequest request, Next<AppendRequest, AppendResponse> next) {
     long sent = nanoTime.getAsLong();
     return next.apply(request)
-        .whenComplete(
-            (response, error) -> {
-              if (error == null
-                  && response.status() == RaftResponse.Status.OK
-                  && response.term() <= request.term()) {
-                onFollowed(to, sent);
-              }
-            });
+        .whenComplete((response, error) -> {
+          if (error == null
+              && response.status() == RaftResponse.Status.OK
+              && response.term() <= request.term()) {
+            onFollowed(to, sent);
+          }
+        });
   }
 
   private CompletableFuture<AppendResponse> receiveAppend(
       AppendRequest request, Next<AppendRequest, AppendResponse> next) {
     long receivedNanos = nanoTime.getAsLong();
     return next.apply(request)
-        .whenComplete(
-            (response, error) -> {
-              if (error == null && response.succeeded()) {
-                lastLeader = request.leader();
-                led.onVersion(response.lastLogIndex());
-                led.onNewest(request.commitIndex(), receivedNanos);
-              }
-            });
+        .whenComplete((response, error) -> {
+          if (error == null && response.succeeded()) {
+            lastLeader = request.leader();
+            led.onVersion(response.lastLogIndex());
+            led.onNewest(request.commitIndex(), receivedNanos);
+          }
+        });
   }
 }

@@ -55,14 +55,12 @@ final class HeardLeaderGuard implements RaftInterceptor {
   private CompletableFuture<AppendResponse> receiveAppend(
       AppendRequest request, Next<AppendRequest, AppendResponse> next) {
     return next.apply(request)
-        .thenApply(
-            response -> {
-              if (response.status() == RaftResponse.Status.OK
-                  && response.term() == request.term()) {
-                heard = new Heard(request.leader(), request.term(), nanoTime.getAsLong());
-              }
-              return response;
-            });
+        .thenApply(response -> {
+          if (response.status() == RaftResponse.Status.OK && response.term() == request.term()) {
+            heard = new Heard(request.leader(), request.term(), nanoTime.getAsLong());
+          }
+          return response;
+        });
   }
 
   private CompletableFuture<PollResponse> receivePoll(

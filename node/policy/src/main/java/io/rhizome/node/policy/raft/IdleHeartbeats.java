@@ -184,21 +184,20 @@ final class IdleHeartbeats implements RaftInterceptor {
       var unused =
           sender
               .send(to, RaftRpc.APPEND.subject(), heartbeat)
-              .whenComplete(
-                  (answer, error) -> {
-                    boolean followed =
-                        answer instanceof AppendResponse response
-                            && response.status() == RaftResponse.Status.OK
-                            && response.succeeded()
-                            && response.term() == heartbeat.term();
-                    if (followed) {
-                      contacts.onFollowed(to, sentNanos);
-                    }
-                    if (!followed || nanoTime.getAsLong() - sentNanos > VoterProbes.SHORT_NANOS) {
-                      probes.hurry();
-                    }
-                    thread.executeLight(() -> onAnswer(member, followed));
-                  });
+              .whenComplete((answer, error) -> {
+                boolean followed =
+                    answer instanceof AppendResponse response
+                        && response.status() == RaftResponse.Status.OK
+                        && response.succeeded()
+                        && response.term() == heartbeat.term();
+                if (followed) {
+                  contacts.onFollowed(to, sentNanos);
+                }
+                if (!followed || nanoTime.getAsLong() - sentNanos > VoterProbes.SHORT_NANOS) {
+                  probes.hurry();
+                }
+                thread.executeLight(() -> onAnswer(member, followed));
+              });
     }
 
     /** Keeps the counts from which Atomix concludes that it has lost its majority. */

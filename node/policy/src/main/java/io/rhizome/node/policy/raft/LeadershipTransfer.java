@@ -169,12 +169,10 @@ final class LeadershipTransfer implements RaftInterceptor {
       SortedMap<NodeId, Boolean> stays = new ConcurrentSkipListMap<>();
       CompletableFuture<?>[] answers =
           others.stream()
-              .map(
-                  other ->
-                      send(other, RESIGNED, term)
-                          .thenAccept(
-                              answer ->
-                                  stays.put(other, Arrays.equals(answer, new byte[] {STAYS}))))
+              .map(other ->
+                  send(other, RESIGNED, term)
+                      .thenAccept(
+                          answer -> stays.put(other, Arrays.equals(answer, new byte[] {STAYS}))))
               .toArray(CompletableFuture<?>[]::new);
       var unused =
           CompletableFuture.allOf(answers)
@@ -192,15 +190,13 @@ final class LeadershipTransfer implements RaftInterceptor {
         var unused =
             probes
                 .missing()
-                .thenAccept(
-                    missing -> {
-                      if (others.stream()
-                          .noneMatch(
-                              other ->
-                                  !missing.contains(other) && stays.getOrDefault(other, true))) {
-                        done.complete(null);
-                      }
-                    });
+                .thenAccept(missing -> {
+                  if (others.stream()
+                      .noneMatch(
+                          other -> !missing.contains(other) && stays.getOrDefault(other, true))) {
+                    done.complete(null);
+                  }
+                });
       }
       awaitLeader();
     }

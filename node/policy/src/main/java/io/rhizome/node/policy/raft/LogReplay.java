@@ -26,14 +26,13 @@ final class LogReplay {
   /** Starts to apply the entries up to an index that was committed before this start. */
   void start(long committed) {
     raft.getThreadContext()
-        .execute(
-            () -> {
-              try {
-                apply(committed);
-              } catch (RuntimeException e) {
-                failure.fail(e);
-              }
-            });
+        .execute(() -> {
+          try {
+            apply(committed);
+          } catch (RuntimeException e) {
+            failure.fail(e);
+          }
+        });
   }
 
   boolean isDone() {

@@ -80,17 +80,16 @@ final class Proposer {
             .build();
     return protocol
         .command(leader, request)
-        .handle(
-            (response, error) -> {
-              Outcome outcome =
-                  error == null
-                      ? outcome(response)
-                      : new Outcome.Failed(true, String.valueOf(error.getMessage()));
-              if (!(outcome instanceof Outcome.Answered)) {
-                forget(open);
-              }
-              return outcome;
-            });
+        .handle((response, error) -> {
+          Outcome outcome =
+              error == null
+                  ? outcome(response)
+                  : new Outcome.Failed(true, String.valueOf(error.getMessage()));
+          if (!(outcome instanceof Outcome.Answered)) {
+            forget(open);
+          }
+          return outcome;
+        });
   }
 
   private static Outcome outcome(CommandResponse response) {

@@ -109,11 +109,10 @@ final class RaftThread extends AbstractThreadContext {
   /** Runs a task that does not block: on the calling thread if it may, and else in its turn. */
   void executeLight(Runnable task) {
     Runnable ran =
-        tryHere(
-            () -> {
-              task.run();
-              return task;
-            });
+        tryHere(() -> {
+          task.run();
+          return task;
+        });
     if (ran == null) {
       execute(task);
     }

@@ -89,11 +89,10 @@ final class StaleVoterRemoval {
         peers
             .ask(seeds)
             .thenAccept(this::onAnswers)
-            .exceptionally(
-                error -> {
-                  failure.fail(error);
-                  return null;
-                });
+            .exceptionally(error -> {
+              failure.fail(error);
+              return null;
+            });
   }
 
   private void onAnswers(SortedMap<NodeId, SortedSet<NodeId>> answers) {

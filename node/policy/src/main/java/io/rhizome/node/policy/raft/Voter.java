@@ -157,9 +157,8 @@ final class Voter implements AutoCloseable {
     raft.getCluster().addListener(this::onMembers);
     lostVote = new StaleVoterRemoval(config, probes, protocol, executor, failure);
     probes.start();
-    begin(
-        () ->
-            transport.serve(VoterProbes.answering(this::voters, handOver.answering(wire::handle))));
+    begin(() ->
+        transport.serve(VoterProbes.answering(this::voters, handOver.answering(wire::handle))));
   }
 
   /** Lists the interceptors in order from the wire to Atomix. */
@@ -279,15 +278,13 @@ final class Voter implements AutoCloseable {
             : CompletableFuture.completedFuture(StaleVoterRemoval.Return.JOIN);
     VoterJoin join = new VoterJoin(raft, ids(config.seeds()), early, executor, closed::get);
     onError(
-        free.thenCompose(
-            how -> {
-              serve.run();
-              if (how == StaleVoterRemoval.Return.STAY) {
-                return raft.getCluster()
-                    .bootstrap(ids(List.of(config.self(), config.seeds().first())));
-              }
-              return afresh ? join.joinWithTimeout(ready) : join.joinWithRetries();
-            }));
+        free.thenCompose(how -> {
+          serve.run();
+          if (how == StaleVoterRemoval.Return.STAY) {
+            return raft.getCluster().bootstrap(ids(List.of(config.self(), config.seeds().first())));
+          }
+          return afresh ? join.joinWithTimeout(ready) : join.joinWithRetries();
+        }));
   }
 
   /** Makes a state last before anyone acts on it. */
@@ -309,12 +306,11 @@ final class Voter implements AutoCloseable {
 
   private void onError(CompletableFuture<Void> step) {
     var unused =
-        step.exceptionally(
-            error -> {
-              failure.fail(error);
-              ready.completeExceptionally(error);
-              return null;
-            });
+        step.exceptionally(error -> {
+          failure.fail(error);
+          ready.completeExceptionally(error);
+          return null;
+        });
   }
 
   /**
@@ -472,16 +468,15 @@ final class Voter implements AutoCloseable {
             MemberId.from(dead.toString()), RaftMember.Type.ACTIVE, Instant.EPOCH);
     return protocol
         .leave(leader.get(), LeaveRequest.builder().withMember(member).build())
-        .thenCompose(
-            response ->
-                response.status() == RaftResponse.Status.OK
-                    ? CompletableFuture.completedFuture(null)
-                    : CompletableFuture.failedFuture(
-                        // Atomix gives no reason while it cannot take a change of voters.
-                        new IllegalStateException(
-                            Objects.toString(
-                                response.error(),
-                                "the leader is new, or another change of voters is under way"))));
+        .thenCompose(response ->
+            response.status() == RaftResponse.Status.OK
+                ? CompletableFuture.completedFuture(null)
+                : CompletableFuture.failedFuture(
+                    // Atomix gives no reason while it cannot take a change of voters.
+                    new IllegalStateException(
+                        Objects.toString(
+                            response.error(),
+                            "the leader is new, or another change of voters is under way"))));
   }
 
   /**
@@ -491,20 +486,19 @@ final class Voter implements AutoCloseable {
   CompletableFuture<PolicyImage> retire() {
     CompletableFuture<Void> applied = new CompletableFuture<>();
     raft.getThreadContext()
-        .execute(
-            () -> {
-              raft.transition(RaftServer.Role.INACTIVE);
-              long index = raft.getLogWriter().getLastIndex();
-              if (index <= raft.getLastApplied()) {
-                applied.complete(null);
-                return;
-              }
-              raft.setCommitIndex(index);
-              var unused =
-                  raft.getServiceManager()
-                      .apply(index)
-                      .whenComplete((result, error) -> applied.complete(null));
-            });
+        .execute(() -> {
+          raft.transition(RaftServer.Role.INACTIVE);
+          long index = raft.getLogWriter().getLastIndex();
+          if (index <= raft.getLastApplied()) {
+            applied.complete(null);
+            return;
+          }
+          raft.setCommitIndex(index);
+          var unused =
+              raft.getServiceManager()
+                  .apply(index)
+                  .whenComplete((result, error) -> applied.complete(null));
+        });
     return applied
         .completeOnTimeout(null, CLOSE_SECONDS, TimeUnit.SECONDS)
         .thenApply(done -> replica.feed().image());
@@ -521,14 +515,13 @@ final class Voter implements AutoCloseable {
     ready.completeExceptionally(new IllegalStateException("closed"));
     CompletableFuture<Void> inactive = new CompletableFuture<>();
     raft.getThreadContext()
-        .execute(
-            () -> {
-              try {
-                raft.transition(RaftServer.Role.INACTIVE);
-              } finally {
-                inactive.complete(null);
-              }
-            });
+        .execute(() -> {
+          try {
+            raft.transition(RaftServer.Role.INACTIVE);
+          } finally {
+            inactive.complete(null);
+          }
+        });
     try {
       inactive.get(CLOSE_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {

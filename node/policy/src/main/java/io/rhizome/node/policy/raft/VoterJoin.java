@@ -78,18 +78,17 @@ final class VoterJoin {
   private CompletableFuture<Void> join(int attempts) {
     return raft.getCluster()
         .join(seeds)
-        .exceptionallyCompose(
-            refused -> {
-              boolean last = attempts <= 1 && !early.mayBeCounted();
-              if (closed.getAsBoolean() || last) {
-                return CompletableFuture.failedFuture(refused);
-              }
-              log.info("no vote yet: {}", refused.getMessage());
-              Executor later =
-                  CompletableFuture.delayedExecutor(
-                      raft.getElectionTimeout().toNanos(), TimeUnit.NANOSECONDS, executor);
-              return CompletableFuture.completedFuture(attempts - 1)
-                  .thenComposeAsync(this::join, later);
-            });
+        .exceptionallyCompose(refused -> {
+          boolean last = attempts <= 1 && !early.mayBeCounted();
+          if (closed.getAsBoolean() || last) {
+            return CompletableFuture.failedFuture(refused);
+          }
+          log.info("no vote yet: {}", refused.getMessage());
+          Executor later =
+              CompletableFuture.delayedExecutor(
+                  raft.getElectionTimeout().toNanos(), TimeUnit.NANOSECONDS, executor);
+          return CompletableFuture.completedFuture(attempts - 1)
+              .thenComposeAsync(this::join, later);
+        });
   }
 }

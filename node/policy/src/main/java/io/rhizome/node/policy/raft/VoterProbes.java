@@ -143,11 +143,10 @@ final class VoterProbes {
     long sent = nanoTime.getAsLong();
     return transport
         .call(node, SUBJECT, new byte[0], limitNanos)
-        .thenApply(
-            answer -> {
-              timeouts.onRoundTrip(node, sent, nanoTime.getAsLong());
-              return answer;
-            });
+        .thenApply(answer -> {
+          timeouts.onRoundTrip(node, sent, nanoTime.getAsLong());
+          return answer;
+        });
   }
 
   /** Returns the voters that miss two probes, ordered by id. The result is cached briefly. */
@@ -182,24 +181,22 @@ final class VoterProbes {
     for (NodeId node : nodes) {
       calls.add(
           probe(node, limitNanos)
-              .<@Nullable Void>handle(
-                  (answer, error) -> {
-                    if (error == null) {
-                      synchronized (answers) {
-                        answers.put(node, decode(answer));
-                      }
-                    }
-                    return null;
-                  })
+              .<@Nullable Void>handle((answer, error) -> {
+                if (error == null) {
+                  synchronized (answers) {
+                    answers.put(node, decode(answer));
+                  }
+                }
+                return null;
+              })
               .toCompletableFuture());
     }
     return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
-        .thenApply(
-            unused -> {
-              synchronized (answers) {
-                return answers;
-              }
-            });
+        .thenApply(unused -> {
+          synchronized (answers) {
+            return answers;
+          }
+        });
   }
 
   /** The answer to {@link #SUBJECT}. */

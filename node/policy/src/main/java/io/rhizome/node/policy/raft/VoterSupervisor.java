@@ -62,14 +62,13 @@ final class VoterSupervisor implements AutoCloseable {
     var unused =
         opened
             .ready()
-            .whenComplete(
-                (done, error) -> {
-                  if (error == null) {
-                    ready.complete(null);
-                  } else if (closed || !mayReopen(opened)) {
-                    ready.completeExceptionally(error);
-                  }
-                });
+            .whenComplete((done, error) -> {
+              if (error == null) {
+                ready.complete(null);
+              } else if (closed || !mayReopen(opened)) {
+                ready.completeExceptionally(error);
+              }
+            });
   }
 
   /** Returns whether the node is an established voter that stopped because of its disk. */

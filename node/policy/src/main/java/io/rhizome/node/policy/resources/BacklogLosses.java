@@ -107,10 +107,9 @@ public final class BacklogLosses {
     Stream<String> misdirected =
         found.getBacklogsList().stream()
             .filter(backlog -> redirected.stream().anyMatch(sink -> sink.strands(backlog)))
-            .map(
-                backlog ->
-                    describe(backlog)
-                        + "; this change sends them to that name's new destination, not to the one that they wait for");
+            .map(backlog ->
+                describe(backlog)
+                    + "; this change sends them to that name's new destination, not to the one that they wait for");
     Stream<String> stranded =
         found.getBacklogsList().stream()
             .filter(this::strands)

@@ -54,10 +54,9 @@ public enum Kind {
   /** Parses a kind name; the {@link IllegalArgumentException} suggests the closest match. */
   public static Kind parse(String text) {
     return of(text)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "unknown kind '" + text + "'" + Suggestions.suggestion("", text, known())));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "unknown kind '" + text + "'" + Suggestions.suggestion("", text, known())));
   }
 
   private static List<String> known() {

@@ -39,9 +39,8 @@ public final class LabelExpression {
   /** The values that the terms name, by their labels. */
   public SortedMap<String, List<String>> namedValues() {
     SortedMap<String, List<String>> named = new TreeMap<>();
-    terms.forEach(
-        term ->
-            named.computeIfAbsent(term.label(), any -> new ArrayList<>()).addAll(term.values()));
+    terms.forEach(term ->
+        named.computeIfAbsent(term.label(), any -> new ArrayList<>()).addAll(term.values()));
     return named;
   }
 

@@ -52,15 +52,14 @@ public record ObjectSpec(
 
   private static SortedMap<String, Shape> shapes(JsonNode byName) {
     SortedMap<String, Shape> shapes = new TreeMap<>();
-    byName.forEachEntry(
-        (name, points) ->
-            shapes.put(
-                name,
-                new Shape(
-                    points
-                        .valueStream()
-                        .map(pair -> new Point(pair.path(0).asDouble(), pair.path(1).asDouble()))
-                        .toList())));
+    byName.forEachEntry((name, points) ->
+        shapes.put(
+            name,
+            new Shape(
+                points
+                    .valueStream()
+                    .map(pair -> new Point(pair.path(0).asDouble(), pair.path(1).asDouble()))
+                    .toList())));
     return shapes;
   }
 

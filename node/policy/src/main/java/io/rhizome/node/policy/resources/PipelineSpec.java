@@ -216,11 +216,10 @@ public record PipelineSpec(
   /** The names of all models that the steps may call. */
   public List<String> models() {
     return steps.stream()
-        .flatMap(
-            step ->
-                step.escalate() == null
-                    ? Stream.of(step.model())
-                    : Stream.of(step.model(), step.escalate().model()))
+        .flatMap(step ->
+            step.escalate() == null
+                ? Stream.of(step.model())
+                : Stream.of(step.model(), step.escalate().model()))
         .toList();
   }
 

@@ -88,10 +88,9 @@ public final class ResourceYaml {
     }
     useMeshNames(kind, document.path("spec"));
     Schemas.check(kind, document)
-        .ifPresent(
-            fault -> {
-              throw yaml.refuse(fault.pointer(), fault.message());
-            });
+        .ifPresent(fault -> {
+          throw yaml.refuse(fault.pointer(), fault.message());
+        });
     if (kind == Kind.PLACEMENT && !document.path("spec").has("mode")) {
       // The stored default tells this document from those that earlier releases stored without
       // effect.

@@ -15,8 +15,7 @@ public record ServerAddress(String host, int port) {
   /** Reads an address. Returns empty if it has no valid host and port. */
   public static Optional<ServerAddress> of(URI url, int usualPort) {
     return Urls.authority(url)
-        .map(
-            server ->
-                new ServerAddress(server.host(), server.port() < 0 ? usualPort : server.port()));
+        .map(server ->
+            new ServerAddress(server.host(), server.port() < 0 ? usualPort : server.port()));
   }
 }

@@ -41,18 +41,17 @@ public final class SitePatterns {
     policy.list(Kind.SITE.text()).forEach((key, document) -> documents.put(key.name(), document));
     SortedMap<ResourceKey, Resource> sites = new TreeMap<>();
     match(documents, SitePatterns::patternOf, () -> knownSites(policy))
-        .forEach(
-            (site, document) -> {
-              ResourceKey key = new ResourceKey(Kind.SITE.text(), site);
-              sites.put(
+        .forEach((site, document) -> {
+          ResourceKey key = new ResourceKey(Kind.SITE.text(), site);
+          sites.put(
+              key,
+              new Resource(
                   key,
-                  new Resource(
-                      key,
-                      document.version(),
-                      document.body(),
-                      document.author(),
-                      document.stampMillis()));
-            });
+                  document.version(),
+                  document.body(),
+                  document.author(),
+                  document.stampMillis()));
+        });
     return new PolicySnapshot(policy.version(), sites);
   }
 
@@ -74,14 +73,13 @@ public final class SitePatterns {
       Map<String, T> documents, Function<T, String> patternOf, Supplier<Set<String>> known) {
     SortedMap<String, T> sites = new TreeMap<>();
     List<T> withPattern = new ArrayList<>();
-    documents.forEach(
-        (name, document) -> {
-          if (patternOf.apply(document).isEmpty()) {
-            sites.put(name, document);
-          } else {
-            withPattern.add(document);
-          }
-        });
+    documents.forEach((name, document) -> {
+      if (patternOf.apply(document).isEmpty()) {
+        sites.put(name, document);
+      } else {
+        withPattern.add(document);
+      }
+    });
     withPattern.sort(
         Comparator.comparingInt(document -> -patternOf.apply(document).replace("*", "").length()));
     Set<String> names = withPattern.isEmpty() ? Set.of() : known.get();

@@ -130,18 +130,17 @@ public final class RevocationSet {
     Map<String, Origin> found = new TreeMap<>();
     policy
         .origins()
-        .forEach(
-            (key, origin) -> {
-              if (origin.proposal().proof().by() == Proof.By.NODE
-                  && key.kind().equals(EnrollmentKind.NODE.text())
-                  && !isRevoked(key.name())) {
-                predecessors(origin).stream()
-                    .map(credentials::get)
-                    .filter(Objects::nonNull)
-                    .findFirst()
-                    .ifPresent(revocation -> found.put(key.name(), revocation));
-              }
-            });
+        .forEach((key, origin) -> {
+          if (origin.proposal().proof().by() == Proof.By.NODE
+              && key.kind().equals(EnrollmentKind.NODE.text())
+              && !isRevoked(key.name())) {
+            predecessors(origin).stream()
+                .map(credentials::get)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .ifPresent(revocation -> found.put(key.name(), revocation));
+          }
+        });
     return found;
   }
 
@@ -282,14 +281,13 @@ public final class RevocationSet {
           }
         };
     successors.forEach(revokeKey);
-    credentials.forEach(
-        (key, origin) -> {
-          if (key.kind().equals(EnrollmentKind.REVOKED.text())) {
-            revokeKey.accept(key.name(), origin);
-          } else if (resources.containsKey(key)) {
-            differences.put(key, origin);
-          }
-        });
+    credentials.forEach((key, origin) -> {
+      if (key.kind().equals(EnrollmentKind.REVOKED.text())) {
+        revokeKey.accept(key.name(), origin);
+      } else if (resources.containsKey(key)) {
+        differences.put(key, origin);
+      }
+    });
     return differences;
   }
 
@@ -302,15 +300,13 @@ public final class RevocationSet {
     }
     SortedMap<ResourceKey, Resource> resources = new TreeMap<>(policy.resources());
     long stampMillis = ExpiryClock.stampMillis(policy);
-    differences.forEach(
-        (key, origin) -> {
-          if (resources.remove(key) == null) {
-            String author = origin.proposal().proof().author();
-            resources.put(
-                key,
-                new Resource(key, policy.version() + 1, bodyOf(key, origin), author, stampMillis));
-          }
-        });
+    differences.forEach((key, origin) -> {
+      if (resources.remove(key) == null) {
+        String author = origin.proposal().proof().author();
+        resources.put(
+            key, new Resource(key, policy.version() + 1, bodyOf(key, origin), author, stampMillis));
+      }
+    });
     return new PolicySnapshot(policy.version(), resources);
   }
 
@@ -318,11 +314,10 @@ public final class RevocationSet {
   private static String bodyOf(ResourceKey revoked, Origin origin) {
     return origin
         .change(revoked)
-        .or(
-            () ->
-                origin.proposal().changes().stream()
-                    .filter(RevokedCredentials::putsRevoked)
-                    .findFirst())
+        .or(() ->
+            origin.proposal().changes().stream()
+                .filter(RevokedCredentials::putsRevoked)
+                .findFirst())
         .map(Change::body)
         .orElseThrow();
   }

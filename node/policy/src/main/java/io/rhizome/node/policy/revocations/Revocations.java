@@ -293,11 +293,10 @@ public final class Revocations {
   public Optional<byte[]> proofFor(NodeId node) {
     return set.revocationOf(node.toString())
         .or(() -> Optional.ofNullable(policy.get().origins().get(EnrollmentKind.REVOKED.key(node))))
-        .filter(
-            origin ->
-                origin.chain().stream()
-                    .filter(Revocations::hasKey)
-                    .allMatch(link -> link.proposal().proof().by() == Proof.By.NODE))
+        .filter(origin ->
+            origin.chain().stream()
+                .filter(Revocations::hasKey)
+                .allMatch(link -> link.proposal().proof().by() == Proof.By.NODE))
         .map(PolicyCodec::encode);
   }
 

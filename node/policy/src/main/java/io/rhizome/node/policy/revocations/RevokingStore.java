@@ -65,11 +65,10 @@ public record RevokingStore(
         proposal.changes().stream().anyMatch(RevokingStore::isMeshKey) && isAllowed(proposal)
             ? commitMissing().thenCompose(done -> proposeMeshKey(proposal))
             : store.propose(proposal);
-    return proposed.exceptionallyCompose(
-        failure ->
-            mayHold(proposal)
-                ? onFailure(proposal, failure)
-                : CompletableFuture.failedFuture(explain(failure)));
+    return proposed.exceptionallyCompose(failure ->
+        mayHold(proposal)
+            ? onFailure(proposal, failure)
+            : CompletableFuture.failedFuture(explain(failure)));
   }
 
   /**
@@ -104,10 +103,9 @@ public record RevokingStore(
     Set<ResourceKey> revoked = RevokedCredentials.of(proposal);
     boolean enrollsRevokedNode =
         policy.list(EnrollmentKind.NODE.text()).keySet().stream()
-            .anyMatch(
-                node ->
-                    revocations.current().ends(node)
-                        && !revoked.contains(EnrollmentKind.REVOKED.key(node.name())));
+            .anyMatch(node ->
+                revocations.current().ends(node)
+                    && !revoked.contains(EnrollmentKind.REVOKED.key(node.name())));
     return enrollsRevokedNode
         ? CompletableFuture.failedFuture(
             new PolicyException(
@@ -148,20 +146,18 @@ public record RevokingStore(
   private CompletionStage<Long> onFailure(Proposal proposal, Throwable failure) {
     Throwable cause = PolicyException.cause(failure);
     return CompletableFuture.supplyAsync(() -> decide(proposal), delayed.apply(Duration.ZERO))
-        .thenCompose(
-            origin ->
-                origin.isPresent() && isRefusal(cause)
-                    ? CompletableFuture.supplyAsync(
-                        () -> decide(proposal), delayed.apply(REFUSAL_DELAY))
-                    : CompletableFuture.completedFuture(origin))
-        .thenCompose(
-            origin ->
-                CompletableFuture.failedFuture(
-                    origin
-                        .map(revocations::hold)
-                        .filter(outcome -> outcome != Revocations.Outcome.REFUSED)
-                        .<Throwable>map(outcome -> pending(proposal, outcome, cause))
-                        .orElse(cause)));
+        .thenCompose(origin ->
+            origin.isPresent() && isRefusal(cause)
+                ? CompletableFuture.supplyAsync(
+                    () -> decide(proposal), delayed.apply(REFUSAL_DELAY))
+                : CompletableFuture.completedFuture(origin))
+        .thenCompose(origin ->
+            CompletableFuture.failedFuture(
+                origin
+                    .map(revocations::hold)
+                    .filter(outcome -> outcome != Revocations.Outcome.REFUSED)
+                    .<Throwable>map(outcome -> pending(proposal, outcome, cause))
+                    .orElse(cause)));
   }
 
   /**
@@ -219,10 +215,9 @@ public record RevokingStore(
     boolean revokesMember =
         proposal.changes().stream()
             .map(change -> change.key().kind())
-            .anyMatch(
-                kind ->
-                    kind.equals(EnrollmentKind.NODE.text())
-                        || kind.equals(EnrollmentKind.OPERATOR.text()));
+            .anyMatch(kind ->
+                kind.equals(EnrollmentKind.NODE.text())
+                    || kind.equals(EnrollmentKind.OPERATOR.text()));
     return new PolicyException(
         Code.UNKNOWN,
         "the revocation holds at this node%s and spreads to all that it meets, but its commit is pending: %s%s%s"

@@ -55,19 +55,18 @@ final class BackgroundRates {
     List<BackgroundUse> uses = new ArrayList<>();
     latest
         .totals()
-        .forEach(
-            (kind, bytes) -> {
-              double rate = (bytes - oldest.totals().getOrDefault(kind, 0L)) / seconds;
-              if (bytes > 0) {
-                uses.add(
-                    BackgroundUse.newBuilder()
-                        .setKind(kind.text())
-                        .setBytes(bytes)
-                        .setBytesPerSecond(rate)
-                        .setGbPerMonth(rate * SECONDS_PER_MONTH / 1e9)
-                        .build());
-              }
-            });
+        .forEach((kind, bytes) -> {
+          double rate = (bytes - oldest.totals().getOrDefault(kind, 0L)) / seconds;
+          if (bytes > 0) {
+            uses.add(
+                BackgroundUse.newBuilder()
+                    .setKind(kind.text())
+                    .setBytes(bytes)
+                    .setBytesPerSecond(rate)
+                    .setGbPerMonth(rate * SECONDS_PER_MONTH / 1e9)
+                    .build());
+          }
+        });
     return uses;
   }
 }

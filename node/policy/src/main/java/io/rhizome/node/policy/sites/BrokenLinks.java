@@ -31,12 +31,11 @@ final class BrokenLinks {
   static List<Problem> problems(MembershipView view, List<PathReport> troubles) {
     return troubles.stream()
         .sorted(Comparator.comparing(PathReport::state).reversed())
-        .flatMap(
-            report ->
-                view
-                    .member(report.path().peer())
-                    .flatMap(peer -> describe(view, peer, report))
-                    .stream())
+        .flatMap(report ->
+            view
+                .member(report.path().peer())
+                .flatMap(peer -> describe(view, peer, report))
+                .stream())
         .limit(MAX_PROBLEMS)
         .toList();
   }

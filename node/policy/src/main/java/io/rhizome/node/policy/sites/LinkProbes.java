@@ -145,10 +145,9 @@ final class LinkProbes extends LinkProbeServiceGrpc.LinkProbeServiceImplBase {
   private Set<NodeId> chooseIdleLinks(NodeId self, Collection<NodeId> peers) {
     LinkTraffic traffic = links.traffic();
     return peers.stream()
-        .filter(
-            peer ->
-                traffic.to(peer).isPresent()
-                    && !links.prices().isPriced(traffic.site(), traffic.siteOf(peer)))
+        .filter(peer ->
+            traffic.to(peer).isPresent()
+                && !links.prices().isPriced(traffic.site(), traffic.siteOf(peer)))
         .filter(peer -> !(links.dialsOutOnly(self) && links.dialsOutOnly(peer)))
         .sorted(
             Comparator.comparing(links::dialsOutOnly)

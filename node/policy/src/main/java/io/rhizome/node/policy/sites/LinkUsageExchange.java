@@ -51,12 +51,11 @@ public final class LinkUsageExchange extends LinkUsageServiceGrpc.LinkUsageServi
         .call(
             peer, LinkUsageServiceGrpc.getExchangeUsageMethod(), counts, PeerCalls.within(TIMEOUT))
         .thenAccept(answer -> accounts.merge(peer, answer))
-        .whenComplete(
-            (done, error) -> {
-              if (error != null) {
-                // The peer is unreachable. A later exchange carries the counts.
-                log.debug("cannot exchange link usage: {}", error.toString());
-              }
-            });
+        .whenComplete((done, error) -> {
+          if (error != null) {
+            // The peer is unreachable. A later exchange carries the counts.
+            log.debug("cannot exchange link usage: {}", error.toString());
+          }
+        });
   }
 }

@@ -105,17 +105,16 @@ public final class LocalInventory implements Supplier<NodeInventory> {
               "set power.idleWatts and power.maxWatts"));
     }
     site.links()
-        .forEach(
-            (to, link) -> {
-              if (link.remainingBytes() == 0) {
-                problems.add(
-                    ProblemKind.LINK_CAP.of(
-                        to,
-                        siteName,
-                        "the link to site " + to + " has spent its monthlyCapGb",
-                        "requests and placement avoid it until the month ends or the cap is raised"));
-              }
-            });
+        .forEach((to, link) -> {
+          if (link.remainingBytes() == 0) {
+            problems.add(
+                ProblemKind.LINK_CAP.of(
+                    to,
+                    siteName,
+                    "the link to site " + to + " has spent its monthlyCapGb",
+                    "requests and placement avoid it until the month ends or the cap is raised"));
+          }
+        });
     if (site.uplink().remainingBytes() == 0) {
       problems.add(
           ProblemKind.LINK_CAP.of(

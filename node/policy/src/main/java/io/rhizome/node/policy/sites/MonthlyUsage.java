@@ -125,17 +125,16 @@ final class MonthlyUsage {
 
   private synchronized UsageCounts select(Predicate<Key> wanted) {
     UsageCounts.Builder message = UsageCounts.newBuilder().setMonth(month.toString());
-    counts.forEach(
-        (key, bytes) -> {
-          if (wanted.test(key)) {
-            message.addCounts(
-                UsageCount.newBuilder()
-                    .setSite(key.site())
-                    .setTo(key.to())
-                    .setNode(key.node())
-                    .setBytes(bytes));
-          }
-        });
+    counts.forEach((key, bytes) -> {
+      if (wanted.test(key)) {
+        message.addCounts(
+            UsageCount.newBuilder()
+                .setSite(key.site())
+                .setTo(key.to())
+                .setNode(key.node())
+                .setBytes(bytes));
+      }
+    });
     return message.build();
   }
 }

@@ -216,11 +216,10 @@ public final class SiteAccounts implements SitePrices {
   /** The whole percent of its link's cap that each count has reached. */
   List<Long> percentsOfCaps(UsageCounts counts) {
     return counts.getCountsList().stream()
-        .map(
-            count -> {
-              long capBytes = terms.link(count.getSite(), count.getTo()).capBytes();
-              return Math.min(100, 100 * count.getBytes() / Math.max(1, capBytes));
-            })
+        .map(count -> {
+          long capBytes = terms.link(count.getSite(), count.getTo()).capBytes();
+          return Math.min(100, 100 * count.getBytes() / Math.max(1, capBytes));
+        })
         .toList();
   }
 

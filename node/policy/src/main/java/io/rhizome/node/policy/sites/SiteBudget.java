@@ -54,12 +54,11 @@ final class SiteBudget {
 
   /** Counts bytes of this node. Those that requests and jobs cause are not part of the budget. */
   synchronized void add(Map<Kind, Long> bytes) {
-    bytes.forEach(
-        (kind, added) -> {
-          if (kind != Kind.LOAD && kind != Kind.JOBS && added > 0) {
-            current.merge(kind, added, Long::sum);
-          }
-        });
+    bytes.forEach((kind, added) -> {
+      if (kind != Kind.LOAD && kind != Kind.JOBS && added > 0) {
+        current.merge(kind, added, Long::sum);
+      }
+    });
   }
 
   /** Lets time pass. */
@@ -87,13 +86,12 @@ final class SiteBudget {
             Comparator.comparingLong(
                 period -> period.values().stream().mapToLong(bytes -> bytes).sum()));
     return Arrays.stream(Kind.values())
-        .map(
-            kind ->
-                BackgroundRate.newBuilder()
-                    .setNode(self)
-                    .setKind(kind.text())
-                    .setGbPerMonth(quietest.getOrDefault(kind, 0L) * PERIODS_PER_MONTH / 1e9)
-                    .build())
+        .map(kind ->
+            BackgroundRate.newBuilder()
+                .setNode(self)
+                .setKind(kind.text())
+                .setGbPerMonth(quietest.getOrDefault(kind, 0L) * PERIODS_PER_MONTH / 1e9)
+                .build())
         .toList();
   }
 
@@ -141,9 +139,8 @@ final class SiteBudget {
                 usedGb,
                 budgetGb,
                 largest.stream()
-                    .map(
-                        kind ->
-                            String.format(Locale.ROOT, "%s %.2f", kind.getKey(), kind.getValue()))
+                    .map(kind ->
+                        String.format(Locale.ROOT, "%s %.2f", kind.getKey(), kind.getValue()))
                     .collect(Collectors.joining(", "))),
             remedy(largest.get(0).getKey())));
   }

@@ -185,11 +185,10 @@ public final class SiteSpecs implements SitePrices {
       uplinks.put(name, site.uplink());
     }
     site.links()
-        .forEach(
-            (other, terms) -> {
-              addLink(name, other, terms);
-              addLink(other, name, terms);
-            });
+        .forEach((other, terms) -> {
+          addLink(name, other, terms);
+          addLink(other, name, terms);
+        });
   }
 
   private void addLink(String site, String to, LinkSpec terms) {
@@ -229,12 +228,11 @@ public final class SiteSpecs implements SitePrices {
    */
   private Set<String> findCandidates(Map<String, Site> sites, Supplier<Set<String>> enrolled) {
     Set<String> found = new HashSet<>(exits.keySet());
-    sites.forEach(
-        (name, site) -> {
-          if (site.byPattern() && site.tier().equals(EDGE)) {
-            found.add(name);
-          }
-        });
+    sites.forEach((name, site) -> {
+      if (site.byPattern() && site.tier().equals(EDGE)) {
+        found.add(name);
+      }
+    });
     return found.size() > exits.size() && found.containsAll(enrolled.get())
         ? exits.keySet()
         : found;
@@ -244,12 +242,11 @@ public final class SiteSpecs implements SitePrices {
   private Set<String> findLeaves(Map<String, Site> sites, Supplier<Set<String>> enrolled) {
     Set<String> found = new HashSet<>(findCandidates(sites, enrolled));
     found.removeIf(site -> links(site).keySet().stream().anyMatch(to -> !isCounted(site, to)));
-    sites.forEach(
-        (name, site) -> {
-          if (paysForTraffic(name)) {
-            found.removeAll(site.links().keySet());
-          }
-        });
+    sites.forEach((name, site) -> {
+      if (paysForTraffic(name)) {
+        found.removeAll(site.links().keySet());
+      }
+    });
     return found.size() < FleetSummary.MIN_LEAVES ? Set.of() : found;
   }
 

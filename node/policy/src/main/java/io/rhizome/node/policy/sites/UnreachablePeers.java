@@ -195,14 +195,13 @@ final class UnreachablePeers {
   synchronized List<Problem> problems(
       long nowNanos, MembershipView view, Predicate<NodeId> isEnrolled) {
     SortedMap<NodeId, List<NodeId>> behind = new TreeMap<>();
-    ends.forEach(
-        (id, end) -> {
-          if ((nowNanos - sinceNanos.getOrDefault(id, nowNanos) >= LASTING_NANOS
-                  || isBehindLostRelay(view, id))
-              && isEnrolled.test(id)) {
-            behind.computeIfAbsent(end.next(), first -> new ArrayList<>()).add(id);
-          }
-        });
+    ends.forEach((id, end) -> {
+      if ((nowNanos - sinceNanos.getOrDefault(id, nowNanos) >= LASTING_NANOS
+              || isBehindLostRelay(view, id))
+          && isEnrolled.test(id)) {
+        behind.computeIfAbsent(end.next(), first -> new ArrayList<>()).add(id);
+      }
+    });
     return behind.values().stream()
         .limit(MAX_PROBLEMS)
         .map(members -> describe(view, members))
@@ -222,12 +221,11 @@ final class UnreachablePeers {
   /** See {@link SitesFeature#lostRelays}. */
   synchronized Map<String, String> lostRelays(MembershipView view) {
     Map<String, String> relays = new HashMap<>();
-    ends.forEach(
-        (id, end) -> {
-          if (isBehindLostRelay(view, id)) {
-            relays.put(PeerPaths.nameOf(view, id), PeerPaths.nameOf(view, end.next()));
-          }
-        });
+    ends.forEach((id, end) -> {
+      if (isBehindLostRelay(view, id)) {
+        relays.put(PeerPaths.nameOf(view, id), PeerPaths.nameOf(view, end.next()));
+      }
+    });
     return relays;
   }
 

@@ -73,22 +73,18 @@ final class CertificateIssuer extends CertificatePeerServiceGrpc.CertificatePeer
     List<byte[]> ofOthers =
         membership.get().members().values().stream()
             .filter(member -> member.status().usable() && !member.id().equals(peer))
-            .flatMap(
-                member ->
-                    Stream.concat(
-                        MemberAddresses.mesh(member.state()).stream(),
-                        Stream.of(member.state().api())))
+            .flatMap(member ->
+                Stream.concat(
+                    MemberAddresses.mesh(member.state()).stream(), Stream.of(member.state().api())))
             .map(address -> NetUtil.createByteArrayFromIpAddressString(address.host()))
             .toList();
     return hosts.stream()
         .limit(MAX_HOSTS)
         .filter(MemberAddresses::isPrivate)
-        .filter(
-            host ->
-                ofOthers.stream()
-                    .noneMatch(
-                        other ->
-                            Arrays.equals(other, NetUtil.createByteArrayFromIpAddressString(host))))
+        .filter(host ->
+            ofOthers.stream()
+                .noneMatch(other ->
+                    Arrays.equals(other, NetUtil.createByteArrayFromIpAddressString(host))))
         .toList();
   }
 
@@ -111,9 +107,8 @@ final class CertificateIssuer extends CertificatePeerServiceGrpc.CertificatePeer
       return enrolled.get().stream()
           .filter(entry -> entry.id().equals(node))
           .findFirst()
-          .map(
-              entry ->
-                  authority.certify(entry.key(), permitted, renewersOf(entry), wall.instant()));
+          .map(entry ->
+              authority.certify(entry.key(), permitted, renewersOf(entry), wall.instant()));
     } catch (IOException | ConfigException e) {
       log.warn("cannot certify {} with {}: {}", node.shortName(), key, e.getMessage());
       return Optional.empty();

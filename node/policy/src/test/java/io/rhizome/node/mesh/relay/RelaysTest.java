@@ -293,16 +293,15 @@ class RelaysTest {
 
     var unused = caller.call(Lane.REQUESTS, ONCE);
     var unanswered = arrived.take();
-    await(
-        () -> {
-          var large = caller.call(Lane.REQUESTS, ONCE);
-          arrived.take().answer(100_000);
-          large.get();
-          var beside = caller.call(Lane.INTERACTIVE, ONCE);
-          arrived.take().answer(1);
-          beside.get();
-          return first.relays.circuits() == 2;
-        });
+    await(() -> {
+      var large = caller.call(Lane.REQUESTS, ONCE);
+      arrived.take().answer(100_000);
+      large.get();
+      var beside = caller.call(Lane.INTERACTIVE, ONCE);
+      arrived.take().answer(1);
+      beside.get();
+      return first.relays.circuits() == 2;
+    });
     unanswered.answer(1);
   }
 
@@ -374,11 +373,10 @@ class RelaysTest {
     members.computeIfPresent(
         first.id, (id, relay) -> RelayViews.with(relay, Member.Status.SUSPECT, Reachability.NONE));
 
-    await(
-        () -> {
-          caller.channels.onMembershipChange(caller.view());
-          return !arrived.isEmpty();
-        });
+    await(() -> {
+      caller.channels.onMembershipChange(caller.view());
+      return !arrived.isEmpty();
+    });
 
     arrived.take().answer(7);
     assertThat(answer.get().getData().size()).isEqualTo(7);
@@ -428,12 +426,11 @@ class RelaysTest {
 
     caller.channels.startReviews();
     await(() -> first.streams.isOpen(second.id));
-    await(
-        () -> {
-          var answer = caller.call(second.id, Lane.CONTROL, options);
-          await(() -> answer.isDone() || !arrived.isEmpty());
-          return !arrived.isEmpty();
-        });
+    await(() -> {
+      var answer = caller.call(second.id, Lane.CONTROL, options);
+      await(() -> answer.isDone() || !arrived.isEmpty());
+      return !arrived.isEmpty();
+    });
 
     assertThat(arrived.take().from()).isEqualTo(caller.id);
     CallOptions nowhere = ONCE.withOption(MeshChannels.RELAY_RULE, relay -> "wrong zone");
@@ -519,11 +516,10 @@ class RelaysTest {
   /** Threat model: a relay cannot "pose as either of them". */
   @Test
   void aCallerRefusesARelayThatAnswersInTheTargetsPlace() throws Exception {
-    target.streams.onTicket(
-        (relay, ticket) -> {
-          MeshServer own = Objects.requireNonNull(sides.get(relay)).server;
-          own.acceptThrough(relay, own.localAddress(), ticket);
-        });
+    target.streams.onTicket((relay, ticket) -> {
+      MeshServer own = Objects.requireNonNull(sides.get(relay)).server;
+      own.acceptThrough(relay, own.localAddress(), ticket);
+    });
 
     assertThatThrownBy(caller.call(Lane.REQUESTS, ONCE)::get)
         .hasStackTraceContaining("expected node " + target.id.shortName());
@@ -666,20 +662,18 @@ class RelaysTest {
             "twice",
             Collections.nCopies(7, target.id),
             "at most 8 links");
-    refusals.forEach(
-        (onward, why) ->
-            assertThatThrownBy(
-                    () ->
-                        caller
-                            .channels
-                            .calls(Lane.CONTROL)
-                            .call(
-                                first.id,
-                                RelayServiceGrpc.getOpenCircuitMethod(),
-                                Circuits.request(new RelayPath(onward, target.id)).build(),
-                                ONCE)
-                            .get())
-                .hasMessageContaining(why));
+    refusals.forEach((onward, why) ->
+        assertThatThrownBy(() ->
+                caller
+                    .channels
+                    .calls(Lane.CONTROL)
+                    .call(
+                        first.id,
+                        RelayServiceGrpc.getOpenCircuitMethod(),
+                        Circuits.request(new RelayPath(onward, target.id)).build(),
+                        ONCE)
+                    .get())
+            .hasMessageContaining(why));
   }
 
   private RelayTicket openCircuit() throws Exception {

@@ -91,12 +91,11 @@ class MeshConnectionsTest {
     try (EventLoops loops = NodeRuntime.system().eventLoops(1)) {
       Server server =
           NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-              .channelFactory(
-                  () -> {
-                    ServerChannel listening = connections.watched(loops.newServerChannel());
-                    listening.pipeline().addLast(observer);
-                    return listening;
-                  })
+              .channelFactory(() -> {
+                ServerChannel listening = connections.watched(loops.newServerChannel());
+                listening.pipeline().addLast(observer);
+                return listening;
+              })
               .bossEventLoopGroup(loops.group())
               .workerEventLoopGroup(loops.group())
               .sslContext(new MeshTls(self, nobody).server())
@@ -107,9 +106,8 @@ class MeshConnectionsTest {
 
         assertThat(handlers.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).values())
             .hasAtLeastOneElementOfType(ProgressLimit.class)
-            .anyMatch(
-                handler ->
-                    handler instanceof SslHandler tls && tls.getHandshakeTimeoutMillis() == 0);
+            .anyMatch(handler ->
+                handler instanceof SslHandler tls && tls.getHandshakeTimeoutMillis() == 0);
       } finally {
         server.shutdownNow();
       }

@@ -36,11 +36,10 @@ class AccessTest {
           "here",
           () -> nanos,
           () -> wallMillis,
-          new KeyCheck(
-              secret -> {
-                hashed++;
-                return ApiKey.sha256(secret);
-              }));
+          new KeyCheck(secret -> {
+            hashed++;
+            return ApiKey.sha256(secret);
+          }));
   private final PortAuthenticator onLoopback = new PortAuthenticator(access, false);
   private final PortAuthenticator offLoopback = new PortAuthenticator(access, true);
 

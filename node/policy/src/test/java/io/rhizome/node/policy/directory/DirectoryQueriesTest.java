@@ -78,14 +78,13 @@ final class DirectoryQueriesTest {
   void namesThreeLivingHoldersWithTheirRelaysAndOnlyThatModel() {
     assertThat(find(Subject.MODEL, "afloat"))
         .hasSize(DirectoryQueries.HOLDERS)
-        .allSatisfy(
-            holder -> {
-              assertThat(holder.status()).isEqualTo(Member.Status.ALIVE);
-              assertThat(holder.relaying()).isEqualTo(new Relaying(List.of(OFFICE)));
-              assertThat(holder.state().models())
-                  .extracting(Residency::model)
-                  .containsExactly("afloat");
-            });
+        .allSatisfy(holder -> {
+          assertThat(holder.status()).isEqualTo(Member.Status.ALIVE);
+          assertThat(holder.relaying()).isEqualTo(new Relaying(List.of(OFFICE)));
+          assertThat(holder.state().models())
+              .extracting(Residency::model)
+              .containsExactly("afloat");
+        });
     assertThat(find(Subject.MODEL, "sunk"))
         .extracting(Member::status)
         .containsExactly(Member.Status.DEAD);

@@ -102,12 +102,11 @@ final class EnrolledRightsTest {
             EntryBody.of(entry(new NodeRights(Vote.NO, List.of(), SHIP.models()))),
             unmarked)) {
       Change node = Change.put(enrollment, body, Change.ABSENT);
-      assertThatThrownBy(
-              () ->
-                  mesh.store
-                      .propose(mesh.joinProposal(request, node, use))
-                      .toCompletableFuture()
-                      .join())
+      assertThatThrownBy(() ->
+              mesh.store
+                  .propose(mesh.joinProposal(request, node, use))
+                  .toCompletableFuture()
+                  .join())
           .hasMessageContaining("rights");
     }
     assertThatThrownBy(() -> mesh.join(token, ship, "ship", "rights", "all"))
@@ -125,12 +124,11 @@ final class EnrolledRightsTest {
     Identity next = mesh.identity("next");
     long version = mesh.version(enrollment);
 
-    assertThatThrownBy(
-            () ->
-                mesh.propose(
-                    ship,
-                    Proof.By.NODE,
-                    Change.put(enrollment, EntryBody.of(entry(NodeRights.ALL)), version)))
+    assertThatThrownBy(() ->
+            mesh.propose(
+                ship,
+                Proof.By.NODE,
+                Change.put(enrollment, EntryBody.of(entry(NodeRights.ALL)), version)))
         .hasMessageContaining("nothing else");
     assertThatThrownBy(() -> replaceKey(entry(NodeRights.ALL), version, next))
         .hasMessageContaining("nothing else");

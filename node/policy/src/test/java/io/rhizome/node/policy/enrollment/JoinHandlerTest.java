@@ -82,12 +82,11 @@ final class JoinHandlerTest {
     TokenKey token = mesh.token(1);
 
     assertThatThrownBy(() -> mesh.join(token, joiner, "node-1"))
-        .satisfies(
-            failure ->
-                assertThat(PolicyException.cause(failure))
-                    .isInstanceOfSatisfying(
-                        JoinDenial.class,
-                        denial -> assertThat(denial.reason()).isEqualTo(Reason.NAME_TAKEN)));
+        .satisfies(failure ->
+            assertThat(PolicyException.cause(failure))
+                .isInstanceOfSatisfying(
+                    JoinDenial.class,
+                    denial -> assertThat(denial.reason()).isEqualTo(Reason.NAME_TAKEN)));
   }
 
   @Test

@@ -137,23 +137,20 @@ final class MeshRulesTest {
   void theLastOperatorAndTheMeshKeyCannotBeDeleted() {
     mesh.found();
     ResourceKey operator = EnrollmentKind.OPERATOR.key(mesh.operator.nodeId());
-    assertThatThrownBy(
-            () ->
-                mesh.propose(mesh.operator, Proof.By.OPERATOR, Change.delete(operator, Change.ANY)))
+    assertThatThrownBy(() ->
+            mesh.propose(mesh.operator, Proof.By.OPERATOR, Change.delete(operator, Change.ANY)))
         .hasMessageContaining("the last operator cannot be taken away");
-    assertThatThrownBy(
-            () ->
-                mesh.propose(
-                    mesh.operator,
-                    Proof.By.OPERATOR,
-                    Change.delete(EnrollmentKind.MESH_KEY.only(), Change.ANY)))
+    assertThatThrownBy(() ->
+            mesh.propose(
+                mesh.operator,
+                Proof.By.OPERATOR,
+                Change.delete(EnrollmentKind.MESH_KEY.only(), Change.ANY)))
         .hasMessageContaining("there must be a mesh key");
-    assertThatThrownBy(
-            () ->
-                mesh.propose(
-                    mesh.operator,
-                    Proof.By.OPERATOR,
-                    Change.put(EnrollmentKind.MESH_KEY.only(), "{\"key\":\"00\"}", Change.ANY)))
+    assertThatThrownBy(() ->
+            mesh.propose(
+                mesh.operator,
+                Proof.By.OPERATOR,
+                Change.put(EnrollmentKind.MESH_KEY.only(), "{\"key\":\"00\"}", Change.ANY)))
         .hasMessageContaining("has 1 bytes, not 32");
   }
 
@@ -181,10 +178,8 @@ final class MeshRulesTest {
 
     assertThat(Enrollments.of(new PolicySnapshot(1, resources)).name(mesh.second.nodeId()))
         .contains("node-2");
-    assertThatThrownBy(
-            () ->
-                mesh.propose(
-                    mesh.operator, Proof.By.OPERATOR, Change.put(key, other, node.version())))
+    assertThatThrownBy(() ->
+            mesh.propose(mesh.operator, Proof.By.OPERATOR, Change.put(key, other, node.version())))
         .hasMessageContaining("should be written as");
   }
 
@@ -196,10 +191,8 @@ final class MeshRulesTest {
     String body = mesh.body(node);
     ResourceKey revoked = EnrollmentKind.REVOKED.key(mesh.second.nodeId());
     String why = new RevokedBody("node-2", "stolen").text();
-    assertThatThrownBy(
-            () ->
-                mesh.propose(
-                    mesh.operator, Proof.By.OPERATOR, Change.put(revoked, why, Change.ABSENT)))
+    assertThatThrownBy(() ->
+            mesh.propose(mesh.operator, Proof.By.OPERATOR, Change.put(revoked, why, Change.ABSENT)))
         .hasMessageContaining("must be deleted with it");
 
     mesh.propose(
@@ -209,10 +202,8 @@ final class MeshRulesTest {
         Change.put(revoked, why, Change.ABSENT));
 
     assertThat(mesh.enrollments().isNode(mesh.second.nodeId())).isFalse();
-    assertThatThrownBy(
-            () ->
-                mesh.propose(
-                    mesh.operator, Proof.By.OPERATOR, Change.put(node, body, Change.ABSENT)))
+    assertThatThrownBy(() ->
+            mesh.propose(mesh.operator, Proof.By.OPERATOR, Change.put(node, body, Change.ABSENT)))
         .hasMessageContaining("was revoked");
     TokenKey token = mesh.token(1);
     assertThatThrownBy(() -> mesh.join(token, mesh.second, "node-2"))

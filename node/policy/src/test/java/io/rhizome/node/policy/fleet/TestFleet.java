@@ -37,9 +37,8 @@ final class TestFleet {
   static List<ResourceDocument> documents(String text) {
     return Arrays.stream(text.split(" & ", -1))
         .filter(document -> !document.isEmpty())
-        .map(
-            document ->
-                "{kind: %s, name: %s, spec: {%s}}".formatted((Object[]) document.split(" ", 3)))
+        .map(document ->
+            "{kind: %s, name: %s, spec: {%s}}".formatted((Object[]) document.split(" ", 3)))
         .map(yaml -> ResourceYaml.parse("test", yaml).get(0))
         .toList();
   }

@@ -16,7 +16,8 @@ final class WaveEndsTest {
     JsonNode spec =
         CanonicalJson.read(
             """
-            [{"sites":["hq"]},{"share":5,"sites":["ship-1*"]},{"share":30},{"sites":["no-*"]},{"sites":["ship-2*","ship-7"]}]""");
+            [{"sites":["hq"]},{"share":5,"sites":["ship-1*"]},{"share":30},{"sites":["no-*"]},{"sites":["ship-2*","ship-7"]}]\
+            """);
     Set<String> sites =
         IntStream.range(0, 200).mapToObj(ship -> "ship-" + ship).collect(Collectors.toSet());
     WaveSites all = WaveSites.of("m", spec, () -> sites);

@@ -186,11 +186,10 @@ class FollowerPolicyStoreTest {
         new FollowerPolicyStore(source, saved, thread, nanos::get, random);
     follower.onVoters(List.of(RETIRED));
     await()
-        .until(
-            () -> {
-              nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
-              return follower.snapshot().version() == 2;
-            });
+        .until(() -> {
+          nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
+          return follower.snapshot().version() == 2;
+        });
     assertThat(follower.status().voters()).containsExactly(VOTER);
   }
 
@@ -333,10 +332,9 @@ class FollowerPolicyStoreTest {
     saved.full = false;
 
     await()
-        .until(
-            () ->
-                saved.bytes.length > 0
-                    && PolicyCodec.followerCopy(saved.bytes).image().snapshot().version() == 2);
+        .until(() ->
+            saved.bytes.length > 0
+                && PolicyCodec.followerCopy(saved.bytes).image().snapshot().version() == 2);
   }
 
   /** Starts a follower whose voter has announced its version, and sends nothing by itself. */
@@ -424,10 +422,9 @@ class FollowerPolicyStoreTest {
     follower.propose(proposal()).toCompletableFuture().join();
     source.silent = false;
     await()
-        .until(
-            () -> {
-              nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
-              return follower.snapshot().version() == 1;
-            });
+        .until(() -> {
+          nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
+          return follower.snapshot().version() == 1;
+        });
   }
 }

@@ -233,10 +233,9 @@ class DishonestVoterTest {
     mesh.revoke(mesh.operator, NODE, mesh.first);
     PolicyImage honest = mesh.put(ROUTE, "{}");
 
-    assertThatCode(
-            () ->
-                assertThat(mesh.verifier.accept(misled, honest).snapshot())
-                    .isEqualTo(honest.snapshot()))
+    assertThatCode(() ->
+            assertThat(mesh.verifier.accept(misled, honest).snapshot())
+                .isEqualTo(honest.snapshot()))
         .doesNotThrowAnyException();
   }
 
@@ -354,14 +353,9 @@ class DishonestVoterTest {
     return new PolicyImage(
         image.snapshot(),
         image.records().stream()
-            .map(
-                each ->
-                    new PolicyRecord(
-                        each.version(),
-                        each.id(),
-                        each.author(),
-                        each.stampMillis(),
-                        each.changes()))
+            .map(each ->
+                new PolicyRecord(
+                    each.version(), each.id(), each.author(), each.stampMillis(), each.changes()))
             .toList());
   }
 }

@@ -105,10 +105,8 @@ class PolicyServiceTest {
 
   @Test
   void rejectsSchemaViolationsBeforeProposing() {
-    assertThatThrownBy(
-            () ->
-                propose(
-                    0, Change.put(new ResourceKey("Mesh", "m"), "{\"voter\":3}", Change.ABSENT)))
+    assertThatThrownBy(() ->
+            propose(0, Change.put(new ResourceKey("Mesh", "m"), "{\"voter\":3}", Change.ABSENT)))
         .hasMessageContaining("INVALID_ARGUMENT")
         .hasMessageContaining("did you mean 'spec.voters'");
     assertThatThrownBy(

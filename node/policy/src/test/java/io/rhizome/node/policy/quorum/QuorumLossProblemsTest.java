@@ -43,12 +43,11 @@ final class QuorumLossProblemsTest {
             QuorumLossProblems.explain(
                 absences, status(LONG, DESKTOP), () -> ALL, node -> Optional.empty(), "laptop"))
         .hasSize(2)
-        .allSatisfy(
-            problem ->
-                assertThat(problem.text())
-                    .contains("policy is frozen", "first start the absent voters (desktop)")
-                    .endsWith("run `rhizome policy recover --from laptop`")
-                    .doesNotContain("retire"));
+        .allSatisfy(problem ->
+            assertThat(problem.text())
+                .contains("policy is frozen", "first start the absent voters (desktop)")
+                .endsWith("run `rhizome policy recover --from laptop`")
+                .doesNotContain("retire"));
   }
 
   @Test
@@ -61,9 +60,8 @@ final class QuorumLossProblemsTest {
     assertThat(explain(LONG, DESKTOP, ATTIC, LAPTOP))
         .extracting(Problem::remedy)
         .hasSize(2)
-        .allSatisfy(
-            remedy ->
-                assertThat(remedy).contains("`rhizome policy status`").doesNotContain("retire"));
+        .allSatisfy(remedy ->
+            assertThat(remedy).contains("`rhizome policy status`").doesNotContain("retire"));
   }
 
   @Test
@@ -91,13 +89,12 @@ final class QuorumLossProblemsTest {
   void aRevokedOnlyVoterIsReportedAlthoughNoMemberIsAbsent() {
     assertThat(withoutDesktop(List.of(LAPTOP), DESKTOP))
         .singleElement()
-        .satisfies(
-            problem -> {
-              assertThat(problem.kind()).isEqualTo("policy-frozen");
-              assertThat(problem.summary())
-                  .startsWith("voter desktop is revoked; without the only voter");
-              assertThat(problem.remedy()).isEqualTo("run `rhizome policy recover --from laptop`");
-            });
+        .satisfies(problem -> {
+          assertThat(problem.kind()).isEqualTo("policy-frozen");
+          assertThat(problem.summary())
+              .startsWith("voter desktop is revoked; without the only voter");
+          assertThat(problem.remedy()).isEqualTo("run `rhizome policy recover --from laptop`");
+        });
   }
 
   @Test
@@ -105,11 +102,10 @@ final class QuorumLossProblemsTest {
     assertThat(withoutDesktop(List.of(LAPTOP, ATTIC), DESKTOP, ATTIC, LAPTOP))
         .extracting(Problem::text)
         .hasSize(2)
-        .allSatisfy(
-            text ->
-                assertThat(text)
-                    .contains("without 2 of its 3 voters", "attic", "start ", "policy recover")
-                    .doesNotContain("retire"));
+        .allSatisfy(text ->
+            assertThat(text)
+                .contains("without 2 of its 3 voters", "attic", "start ", "policy recover")
+                .doesNotContain("retire"));
   }
 
   @Test

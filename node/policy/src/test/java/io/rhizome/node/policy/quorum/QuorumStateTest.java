@@ -208,11 +208,10 @@ class QuorumStateTest {
   private static int busy(List<Action> actions) {
     return (int)
         actions.stream()
-            .filter(
-                action ->
-                    !(action instanceof Action.Follow
-                        || action instanceof Action.Probe
-                        || action instanceof Action.Serve))
+            .filter(action ->
+                !(action instanceof Action.Follow
+                    || action instanceof Action.Probe
+                    || action instanceof Action.Serve))
             .count();
   }
 }

@@ -146,11 +146,10 @@ class RetiredVoterTest {
   private void passTimeUntil(BooleanSupplier condition) {
     await()
         .atMost(SOON)
-        .until(
-            () -> {
-              plannerNanos.addAndGet(Duration.ofSeconds(2).toNanos());
-              return condition.getAsBoolean();
-            });
+        .until(() -> {
+          plannerNanos.addAndGet(Duration.ofSeconds(2).toNanos());
+          return condition.getAsBoolean();
+        });
   }
 
   private static long write(PolicyStore store) {

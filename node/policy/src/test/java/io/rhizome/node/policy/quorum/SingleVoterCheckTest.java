@@ -46,9 +46,8 @@ final class SingleVoterCheckTest {
                 time::nanoTime,
                 new Random(1)));
     EpochExchange exchange =
-        new EpochExchange(
-            node ->
-                CompletableFuture.completedFuture(new PeerPolicy(new TreeSet<>(List.of(peer)), 1)));
+        new EpochExchange(node ->
+            CompletableFuture.completedFuture(new PeerPolicy(new TreeSet<>(List.of(peer)), 1)));
     AtomicBoolean confirmed = new AtomicBoolean();
 
     new SingleVoterCheck(self, ports, exchange, stores, time).start(() -> confirmed.set(true));

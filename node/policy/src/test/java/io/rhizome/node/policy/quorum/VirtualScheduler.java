@@ -76,15 +76,14 @@ final class VirtualScheduler extends AbstractExecutorService implements Schedule
         blockingLeft = Long.MAX_VALUE;
         throw new RejectedExecutionException("full");
       }
-      execute(
-          () -> {
-            if (blockingLeft == 0) {
-              killed = true;
-            } else {
-              blockingLeft--;
-              body.run();
-            }
-          });
+      execute(() -> {
+        if (blockingLeft == 0) {
+          killed = true;
+        } else {
+          blockingLeft--;
+          body.run();
+        }
+      });
     };
   }
 

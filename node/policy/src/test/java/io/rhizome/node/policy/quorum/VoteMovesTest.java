@@ -68,20 +68,19 @@ class VoteMovesTest {
       names.put(identity.nodeId(), name);
     }
     EnrolledMembers enrolled = EnrollmentFixtures.of(new Roster(entries, List.of()));
-    ids.forEach(
-        (name, id) -> {
-          VoterLinks links =
-              new VoterLinks(
-                  (site, other) ->
-                      !site.equals(other)
-                          && (meteredSites.contains(site)
-                              || meteredSites.contains(other)
-                              || isOfficeLink(site, other)),
-                  node -> behindNat.contains(names.get(node)),
-                  this::prices);
-          planners.put(
-              name, new VoterPlanner(id, enrolled, links, ofMinutes(1).toNanos(), () -> nowNanos));
-        });
+    ids.forEach((name, id) -> {
+      VoterLinks links =
+          new VoterLinks(
+              (site, other) ->
+                  !site.equals(other)
+                      && (meteredSites.contains(site)
+                          || meteredSites.contains(other)
+                          || isOfficeLink(site, other)),
+              node -> behindNat.contains(names.get(node)),
+              this::prices);
+      planners.put(
+          name, new VoterPlanner(id, enrolled, links, ofMinutes(1).toNanos(), () -> nowNanos));
+    });
     voters.addAll(List.of(voting.split(" ", -1)));
     leader = voting.substring(0, 2);
   }
@@ -120,10 +119,9 @@ class VoteMovesTest {
 
   private List<String> reachableFrom(String node) {
     return ids.keySet().stream()
-        .filter(
-            other ->
-                site(other).equals(site(node))
-                    || !(cutSites.contains(site(node)) || cutSites.contains(site(other))))
+        .filter(other ->
+            site(other).equals(site(node))
+                || !(cutSites.contains(site(node)) || cutSites.contains(site(other))))
         .toList();
   }
 

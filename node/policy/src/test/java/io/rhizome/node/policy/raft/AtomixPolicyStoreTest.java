@@ -72,12 +72,11 @@ class AtomixPolicyStoreTest {
 
     await()
         .atMost(Voters.SOON)
-        .untilAsserted(
-            () ->
-                assertThat(voters.stores.values())
-                    .extracting(store -> store.image())
-                    .allMatch(voters.store(node(1)).image()::equals)
-                    .allMatch(image -> image.snapshot().version() == 3));
+        .untilAsserted(() ->
+            assertThat(voters.stores.values())
+                .extracting(store -> store.image())
+                .allMatch(voters.store(node(1)).image()::equals)
+                .allMatch(image -> image.snapshot().version() == 3));
     PolicyStatus status = voters.store(voters.leader()).status();
     assertThat(status.voters()).containsExactly(node(1), node(2), node(3));
     assertThat(status.leader()).contains(voters.leader());
@@ -104,12 +103,11 @@ class AtomixPolicyStoreTest {
 
     assertThat(store.propose(once).toCompletableFuture().get(9, TimeUnit.SECONDS)).isEqualTo(1);
     assertThat(store.propose(once).toCompletableFuture().get(9, TimeUnit.SECONDS)).isEqualTo(1);
-    assertThatThrownBy(
-            () ->
-                store
-                    .propose(voters.put("a", "{}", Change.ABSENT, 0))
-                    .toCompletableFuture()
-                    .get(9, TimeUnit.SECONDS))
+    assertThatThrownBy(() ->
+            store
+                .propose(voters.put("a", "{}", Change.ABSENT, 0))
+                .toCompletableFuture()
+                .get(9, TimeUnit.SECONDS))
         .hasRootCauseInstanceOf(PolicyException.class)
         .hasMessageContaining("expected version 0, found 1");
     assertThat(store.snapshot().version()).isEqualTo(1);
@@ -164,13 +162,8 @@ class AtomixPolicyStoreTest {
     long start = System.nanoTime();
     Proposal proposal = voters.put("a", "{}", Change.ANY, 0);
 
-    assertThatThrownBy(
-            () ->
-                voters
-                    .store(alone)
-                    .propose(proposal)
-                    .toCompletableFuture()
-                    .get(9, TimeUnit.SECONDS))
+    assertThatThrownBy(() ->
+            voters.store(alone).propose(proposal).toCompletableFuture().get(9, TimeUnit.SECONDS))
         .cause()
         .isInstanceOfSatisfying(
             PolicyException.class,

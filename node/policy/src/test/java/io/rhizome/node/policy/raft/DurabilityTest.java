@@ -186,11 +186,10 @@ class DurabilityTest {
   void anUncomparedEmptyAppendCommitsNothing() {
     RaftServerProtocol guard = wire.with(new StaleCommitGuard());
     List<AppendRequest> reached = new ArrayList<>();
-    guard.registerAppendHandler(
-        request -> {
-          reached.add(request);
-          return CompletableFuture.completedFuture(RecordedProtocol.success(request));
-        });
+    guard.registerAppendHandler(request -> {
+      reached.add(request);
+      return CompletableFuture.completedFuture(RecordedProtocol.success(request));
+    });
 
     wire.receive(append(40, 0, 0, 44)).join();
     wire.receive(append(40, 2, 0, 40)).join();
@@ -203,11 +202,10 @@ class DurabilityTest {
   void aDuplicateAppendDoesNotTruncateTheLog() {
     RaftServerProtocol guard = wire.with(new LogTruncationGuard());
     List<AppendRequest> reached = new ArrayList<>();
-    guard.registerAppendHandler(
-        request -> {
-          reached.add(request);
-          return CompletableFuture.completedFuture(RecordedProtocol.success(request));
-        });
+    guard.registerAppendHandler(request -> {
+      reached.add(request);
+      return CompletableFuture.completedFuture(RecordedProtocol.success(request));
+    });
     wire.receive(append(0, 0, 2, 0)).join();
     wire.receive(append(2, 3, 8, 2)).join();
 
@@ -231,10 +229,8 @@ class DurabilityTest {
     HeapBuffer damaged = HeapBuffer.allocate(64);
     damaged.writeInt(3).write(new byte[] {9, 9, 9}).flip();
 
-    assertThatThrownBy(
-            () ->
-                replica.restore(
-                    new DefaultBackupInput(damaged, Serializer.using(replica.namespace()))))
+    assertThatThrownBy(() ->
+            replica.restore(new DefaultBackupInput(damaged, Serializer.using(replica.namespace()))))
         .isInstanceOf(IllegalArgumentException.class);
 
     assertThat(failure.cause()).hasMessageContaining("snapshot of policy cannot be installed");
@@ -298,20 +294,18 @@ class DurabilityTest {
   void aProposalCarriesItsRulesVersionInTheLogButNotOnTheWire() {
     List<CommandRequest> sent = new ArrayList<>();
     RaftDispatcher dispatcher =
-        new RaftDispatcher(
-            (to, subject, request) -> {
-              sent.add((CommandRequest) request);
-              return new CompletableFuture<>();
-            });
+        new RaftDispatcher((to, subject, request) -> {
+          sent.add((CommandRequest) request);
+          return new CompletableFuture<>();
+        });
     new CommandGuard((policy, proposal) -> {}, () -> PolicySnapshot.EMPTY, force)
         .install(dispatcher);
     RaftServerProtocol guard = dispatcher.protocol();
     List<CommandRequest> received = new ArrayList<>();
-    guard.registerCommandHandler(
-        request -> {
-          received.add(request);
-          return new CompletableFuture<>();
-        });
+    guard.registerCommandHandler(request -> {
+      received.add(request);
+      return new CompletableFuture<>();
+    });
     CommandRequest proposed =
         CommandRequest.builder()
             .withSession(1)

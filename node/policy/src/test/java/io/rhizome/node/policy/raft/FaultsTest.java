@@ -92,13 +92,11 @@ class FaultsTest {
         voters.wires.cut(leader);
         await()
             .atMost(Voters.SOON)
-            .until(
-                () ->
-                    voters.stores.entrySet().stream()
-                        .anyMatch(
-                            entry ->
-                                !entry.getKey().equals(leader)
-                                    && entry.getValue().snapshot().version() > before + 60));
+            .until(() ->
+                voters.stores.entrySet().stream()
+                    .anyMatch(entry ->
+                        !entry.getKey().equals(leader)
+                            && entry.getValue().snapshot().version() > before + 60));
         voters.wires.heal();
       }
       stop.set(true);

@@ -87,18 +87,17 @@ final class InMemoryVoterNetwork implements AutoCloseable {
     if (cut.contains(from) || cut.contains(to) || lost(from, to)) {
       return answer;
     }
-    later(
-        () -> {
-          VoterTransport.Handler handler = handlers.get(to);
-          if (handler == null) {
-            answer.completeExceptionally(new ConnectException(to.shortName() + " is not there"));
-            return;
-          }
-          var unused =
-              handler
-                  .handle(from, subject, body)
-                  .whenComplete((got, error) -> answer(from, to, answer, got, error));
-        });
+    later(() -> {
+      VoterTransport.Handler handler = handlers.get(to);
+      if (handler == null) {
+        answer.completeExceptionally(new ConnectException(to.shortName() + " is not there"));
+        return;
+      }
+      var unused =
+          handler
+              .handle(from, subject, body)
+              .whenComplete((got, error) -> answer(from, to, answer, got, error));
+    });
     return answer;
   }
 

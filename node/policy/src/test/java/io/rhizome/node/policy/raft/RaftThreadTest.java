@@ -41,11 +41,10 @@ class RaftThreadTest {
     assertThatThrownBy(thread::checkThread).isInstanceOf(IllegalStateException.class);
 
     CompletableFuture<Void> disk = new CompletableFuture<>();
-    thread.execute(
-        () -> {
-          disk.join();
-          ran.add("blocking");
-        });
+    thread.execute(() -> {
+      disk.join();
+      ran.add("blocking");
+    });
     assertThat(thread.tryHere(() -> true)).isNull();
     thread.executeLight(() -> ran.add("light"));
     disk.complete(null);
@@ -55,21 +54,19 @@ class RaftThreadTest {
 
   @Test
   void runsATaskThatAStepAddsAfterItAndNotOnTheBorrowedThread() {
-    thread.executeLight(
-        () -> {
-          thread.execute(() -> ran.add(Thread.currentThread().getName()));
-          ran.add("step");
-        });
+    thread.executeLight(() -> {
+      thread.execute(() -> ran.add(Thread.currentThread().getName()));
+      ran.add("step");
+    });
 
     awaitRuns("step", "raft-test");
   }
 
   @Test
   void stopsTheVoterIfATaskFailsOnAFile() {
-    thread.execute(
-        () -> {
-          throw new StorageException(new IOException("Input/output error"));
-        });
+    thread.execute(() -> {
+      throw new StorageException(new IOException("Input/output error"));
+    });
     thread.execute(() -> ran.add("next"));
 
     awaitRuns("next");
@@ -78,10 +75,9 @@ class RaftThreadTest {
 
   @Test
   void goesOnAfterATaskFails() {
-    thread.execute(
-        () -> {
-          throw new IllegalStateException("a fault of this test");
-        });
+    thread.execute(() -> {
+      throw new IllegalStateException("a fault of this test");
+    });
     thread.execute(() -> ran.add("next"));
 
     awaitRuns("next");

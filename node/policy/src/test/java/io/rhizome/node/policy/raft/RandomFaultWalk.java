@@ -34,18 +34,17 @@ public final class RandomFaultWalk extends WalkedMesh {
    * @throws AssertionError if an invariant is violated
    */
   public static String walk(long seed, int steps, Path directory) throws InterruptedException {
-    return onAtomixThread(
-        () -> {
-          RandomFaultWalk walk = new RandomFaultWalk(seed, directory);
-          try {
-            walk.found(VOTERS);
-            walk.wander(steps);
-            walk.rest();
-            return walk.toString();
-          } catch (IOException | RuntimeException | AssertionError e) {
-            throw new AssertionError(e + "\n  after " + walk, e);
-          }
-        });
+    return onAtomixThread(() -> {
+      RandomFaultWalk walk = new RandomFaultWalk(seed, directory);
+      try {
+        walk.found(VOTERS);
+        walk.wander(steps);
+        walk.rest();
+        return walk.toString();
+      } catch (IOException | RuntimeException | AssertionError e) {
+        throw new AssertionError(e + "\n  after " + walk, e);
+      }
+    });
   }
 
   /** Shorter time-outs produce more events per walk. */

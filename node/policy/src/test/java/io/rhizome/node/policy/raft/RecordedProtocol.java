@@ -17,12 +17,11 @@ import java.util.concurrent.CompletableFuture;
 public final class RecordedProtocol {
   final List<AppendRequest> appended = new ArrayList<>();
   private final RaftDispatcher dispatcher =
-      new RaftDispatcher(
-          (to, subject, request) -> {
-            AppendRequest append = (AppendRequest) request;
-            appended.add(append);
-            return CompletableFuture.completedFuture(success(append));
-          });
+      new RaftDispatcher((to, subject, request) -> {
+        AppendRequest append = (AppendRequest) request;
+        appended.add(append);
+        return CompletableFuture.completedFuture(success(append));
+      });
 
   RaftServerProtocol with(RaftInterceptor interceptor) {
     interceptor.install(dispatcher);

@@ -158,17 +158,15 @@ class RecoveryTest {
 
     await()
         .atMost(Voters.SOON)
-        .until(
-            () ->
-                voters.epochs(node(1)).current().isPresent()
-                    && voters.epochs(node(2)).current().isPresent());
+        .until(() ->
+            voters.epochs(node(1)).current().isPresent()
+                && voters.epochs(node(2)).current().isPresent());
     await().atMost(Voters.SOON).until(() -> !mayDecide(first) && !mayDecide(second));
-    assertThatThrownBy(
-            () ->
-                first
-                    .propose(voters.put("late", "{}", Change.ANY, first.snapshot().version()))
-                    .toCompletableFuture()
-                    .get(20, TimeUnit.SECONDS))
+    assertThatThrownBy(() ->
+            first
+                .propose(voters.put("late", "{}", Change.ANY, first.snapshot().version()))
+                .toCompletableFuture()
+                .get(20, TimeUnit.SECONDS))
         .hasMessageContaining("2 of 3 voters unreachable");
     assertThat(voters.write(node(3), "after")).isEqualTo(1_000_001);
   }

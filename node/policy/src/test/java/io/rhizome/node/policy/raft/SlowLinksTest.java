@@ -46,10 +46,9 @@ class SlowLinksTest {
     voters.wires.slow(ONE_WAY_MILLIS, LOST_OF);
     await()
         .atMost(Voters.SOON)
-        .until(
-            () ->
-                voters.stores.values().stream()
-                    .allMatch(store -> store.electionMillis() >= SETTLED_MILLIS));
+        .until(() ->
+            voters.stores.values().stream()
+                .allMatch(store -> store.electionMillis() >= SETTLED_MILLIS));
     voters.write(node(1), "settled");
     NodeId leader = voters.store(node(1)).status().leader().orElseThrow();
     long term = voters.store(leader).status().term();

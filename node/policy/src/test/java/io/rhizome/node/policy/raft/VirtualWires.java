@@ -202,12 +202,11 @@ final class VirtualWires {
         server
             .handler
             .handle(from, subject, body)
-            .whenComplete(
-                (got, error) -> {
-                  if (!isLost(to, subject)) {
-                    send(to, from, caller, () -> answer(answer, got, error));
-                  }
-                });
+            .whenComplete((got, error) -> {
+              if (!isLost(to, subject)) {
+                send(to, from, caller, () -> answer(answer, got, error));
+              }
+            });
   }
 
   private static void answer(

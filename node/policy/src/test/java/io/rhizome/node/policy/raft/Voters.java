@@ -107,10 +107,8 @@ public final class Voters implements AutoCloseable {
     int wanted = number;
     await()
         .atMost(SOON)
-        .until(
-            () ->
-                stores.values().stream()
-                    .allMatch(store -> store.status().voters().size() == wanted));
+        .until(() ->
+            stores.values().stream().allMatch(store -> store.status().voters().size() == wanted));
   }
 
   AtomixPolicyStore store(NodeId node) {

@@ -28,40 +28,39 @@ public final class WalkScenarios extends WalkedMesh {
 
   /** Runs the named scenario in this class's loader, and returns a short summary. */
   public static String run(String name, Path directory) throws InterruptedException {
-    return onAtomixThread(
-        () -> {
-          WalkScenarios scenarios = new WalkScenarios(directory);
-          scenarios.found(ONE_VOTER.contains(name) ? 1 : VOTERS);
-          switch (name) {
-            case "blackout" -> scenarios.blackout();
-            case "former leader" -> scenarios.formerLeader();
-            case "full disk" -> scenarios.fullDisk();
-            case "start on a full disk" -> scenarios.startOnAFullDisk();
-            case "all disks full" -> scenarios.allDisksFull();
-            case "compaction" -> scenarios.compaction();
-            case "replay" -> scenarios.replay();
-            case "replay of a snapshot" -> scenarios.replayOfASnapshot();
-            case "idle" -> scenarios.idle();
-            case "idle leader is lost" -> scenarios.idleLeaderIsLost();
-            case "idle leader is cut off" -> scenarios.idleLeaderIsCutOff();
-            case "idle links turn slow" -> scenarios.idleLinksTurnSlow();
-            case "broken link" -> scenarios.brokenLink();
-            case "hand-over" -> scenarios.handOver();
-            case "all stop" -> scenarios.allStop();
-            case "commit notice" -> scenarios.commitNotice();
-            case "minority" -> scenarios.minority();
-            case "outages in turn" -> scenarios.outagesInTurn();
-            case "promotion" -> scenarios.promotion();
-            case "second voter" -> scenarios.secondVoter();
-            case "third voter" -> scenarios.thirdVoter();
-            case "clock an hour ahead" -> scenarios.clock(HOUR_MILLIS);
-            case "clock an hour behind" -> scenarios.clock(-HOUR_MILLIS);
-            case "boots in 1970" -> scenarios.clock(-1_790_000_000_000L);
-            default -> throw new IllegalArgumentException(name);
-          }
-          scenarios.rest();
-          return scenarios.toString();
-        });
+    return onAtomixThread(() -> {
+      WalkScenarios scenarios = new WalkScenarios(directory);
+      scenarios.found(ONE_VOTER.contains(name) ? 1 : VOTERS);
+      switch (name) {
+        case "blackout" -> scenarios.blackout();
+        case "former leader" -> scenarios.formerLeader();
+        case "full disk" -> scenarios.fullDisk();
+        case "start on a full disk" -> scenarios.startOnAFullDisk();
+        case "all disks full" -> scenarios.allDisksFull();
+        case "compaction" -> scenarios.compaction();
+        case "replay" -> scenarios.replay();
+        case "replay of a snapshot" -> scenarios.replayOfASnapshot();
+        case "idle" -> scenarios.idle();
+        case "idle leader is lost" -> scenarios.idleLeaderIsLost();
+        case "idle leader is cut off" -> scenarios.idleLeaderIsCutOff();
+        case "idle links turn slow" -> scenarios.idleLinksTurnSlow();
+        case "broken link" -> scenarios.brokenLink();
+        case "hand-over" -> scenarios.handOver();
+        case "all stop" -> scenarios.allStop();
+        case "commit notice" -> scenarios.commitNotice();
+        case "minority" -> scenarios.minority();
+        case "outages in turn" -> scenarios.outagesInTurn();
+        case "promotion" -> scenarios.promotion();
+        case "second voter" -> scenarios.secondVoter();
+        case "third voter" -> scenarios.thirdVoter();
+        case "clock an hour ahead" -> scenarios.clock(HOUR_MILLIS);
+        case "clock an hour behind" -> scenarios.clock(-HOUR_MILLIS);
+        case "boots in 1970" -> scenarios.clock(-1_790_000_000_000L);
+        default -> throw new IllegalArgumentException(name);
+      }
+      scenarios.rest();
+      return scenarios.toString();
+    });
   }
 
   private WalkingVoter leader() {
@@ -320,12 +319,11 @@ public final class WalkScenarios extends WalkedMesh {
     WalkingVoter first = leader();
     start(node(2), new TreeSet<>(voters.keySet()));
     WalkingVoter second = voter(node(2));
-    wires.loseAnswer(
-        (from, subject) ->
-            from.equals(second.node)
-                && subject.equals("append")
-                && first.voter.voters().size() == 2
-                && last(second) == last(first));
+    wires.loseAnswer((from, subject) ->
+        from.equals(second.node)
+            && subject.equals("append")
+            && first.voter.voters().size() == 2
+            && last(second) == last(first));
     pass(20 * SECONDS, "two vote", () -> second.voter.voters().size() == 2);
     start(node(3), new TreeSet<>(voters.keySet()));
     pass(30 * SECONDS, "all three vote", this::isWhole);

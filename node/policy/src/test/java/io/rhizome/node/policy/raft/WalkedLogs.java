@@ -59,16 +59,15 @@ final class WalkedLogs {
     }
     SortedMap<Long, String> log = log(leader);
     long first = log.isEmpty() ? Long.MAX_VALUE : log.firstKey();
-    committed.forEach(
-        (index, entry) ->
-            check(
-                index < first ? index <= snapshot(leader) : entry.equals(log.get(index)),
-                "%s leads term %d with %s at %d, where %s was committed",
-                leader.process,
-                leader.voter.term(),
-                log.get(index),
-                index,
-                entry));
+    committed.forEach((index, entry) ->
+        check(
+            index < first ? index <= snapshot(leader) : entry.equals(log.get(index)),
+            "%s leads term %d with %s at %d, where %s was committed",
+            leader.process,
+            leader.voter.term(),
+            log.get(index),
+            index,
+            entry));
   }
 
   private static long snapshot(WalkingVoter voter) {

@@ -65,14 +65,13 @@ class WalkedMesh {
     AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
     AtomicReference<String> result = new AtomicReference<>("");
     AtomixThread thread =
-        new AtomixThread(
-            () -> {
-              try {
-                result.set(walk.call());
-              } catch (Throwable e) {
-                thrown.set(e);
-              }
-            });
+        new AtomixThread(() -> {
+          try {
+            result.set(walk.call());
+          } catch (Throwable e) {
+            thrown.set(e);
+          }
+        });
     thread.start();
     thread.join();
     Throwable error = thrown.get();
@@ -201,11 +200,10 @@ class WalkedMesh {
               voter
                   .store
                   .propose(proposal)
-                  .whenComplete(
-                      (version, error) -> {
-                        voter.waiting--;
-                        onAnswer(proposal.id(), version, error);
-                      });
+                  .whenComplete((version, error) -> {
+                    voter.waiting--;
+                    onAnswer(proposal.id(), version, error);
+                  });
         });
   }
 

@@ -137,10 +137,8 @@ class ResourceYamlTest {
 
     assertThat(ResourceYaml.parse("mesh.yaml", printed).get(0).body())
         .isEqualTo("{\"policy\":{\"maxAge\":\"1h\"}}");
-    assertThatThrownBy(
-            () ->
-                ResourceYaml.parse(
-                    "mesh.yaml", "{kind: Mesh, name: mesh, spec: %s}".formatted(stored)))
+    assertThatThrownBy(() ->
+            ResourceYaml.parse("mesh.yaml", "{kind: Mesh, name: mesh, spec: %s}".formatted(stored)))
         .hasMessageContaining("unknown key 'spec.defaults'");
   }
 

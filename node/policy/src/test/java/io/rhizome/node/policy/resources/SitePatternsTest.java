@@ -35,9 +35,8 @@ class SitePatternsTest {
     Map<String, String> regions = new TreeMap<>();
     SitePatterns.expand(new PolicySnapshot(9, resources))
         .resources()
-        .forEach(
-            (key, site) ->
-                regions.put(key.name(), CanonicalJson.read(site.body()).path("region").asText()));
+        .forEach((key, site) ->
+            regions.put(key.name(), CanonicalJson.read(site.body()).path("region").asText()));
 
     assertThat(regions).isEqualTo(Map.of("ship-1", "sea", "ship-2", "dock", "ship-big-1", "deep"));
   }

@@ -256,10 +256,8 @@ final class CustodyWalkTest {
       OperatorTrust trust = ships.get(ship).members.trust();
       assertThat(models)
           .as("a revocation comes with what it keeps")
-          .allMatch(
-              model ->
-                  !trust.isRevoked(model.signer.toString())
-                      || trust.counts(model.signer, model.id));
+          .allMatch(model ->
+              !trust.isRevoked(model.signer.toString()) || trust.counts(model.signer, model.id));
     }
 
     Model newModel(Identity signer) {

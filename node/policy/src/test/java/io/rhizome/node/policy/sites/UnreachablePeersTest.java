@@ -95,11 +95,10 @@ class UnreachablePeersTest {
     assertThat(ends.problems(LASTING_NANOS, view(line), node -> false)).isEmpty();
     assertThat(ends.problems(LASTING_NANOS, view(line), node -> true))
         .singleElement()
-        .satisfies(
-            problem ->
-                assertThat(problem.summary())
-                    .endsWith(
-                        "and 1 more: the path ends at node n3, because node n4 does not answer it"));
+        .satisfies(problem ->
+            assertThat(problem.summary())
+                .endsWith(
+                    "and 1 more: the path ends at node n3, because node n4 does not answer it"));
     assertThat(review(line(5))).isEmpty();
   }
 

@@ -140,15 +140,14 @@ public final class ReportSum {
     return links.entrySet().stream()
         .sorted(Comparator.comparingLong(link -> -link.getValue().attempts))
         .limit(limit)
-        .map(
-            link ->
-                LinkReport.newBuilder()
-                    .setFrom(link.getKey().from().equals(site) ? "" : link.getKey().from())
-                    .setTo(link.getKey().to())
-                    .setAttempts(link.getValue().attempts)
-                    .setFailed(link.getValue().failed)
-                    .setRoundTrip(link.getValue().roundTrip.toBuckets())
-                    .build())
+        .map(link ->
+            LinkReport.newBuilder()
+                .setFrom(link.getKey().from().equals(site) ? "" : link.getKey().from())
+                .setTo(link.getKey().to())
+                .setAttempts(link.getValue().attempts)
+                .setFailed(link.getValue().failed)
+                .setRoundTrip(link.getValue().roundTrip.toBuckets())
+                .build())
         .toList();
   }
 

@@ -293,11 +293,10 @@ public final class ServedModels {
     if (classes != null && TableSchema.isIn(manifest)) {
       metadata
           .getOutputsBuilderList()
-          .forEach(
-              output ->
-                  output.putParameters(
-                      MetadataNames.CLASSES,
-                      InferParameter.newBuilder().setStringParam(classes).build()));
+          .forEach(output ->
+              output.putParameters(
+                  MetadataNames.CLASSES,
+                  InferParameter.newBuilder().setStringParam(classes).build()));
     }
     return metadata.build();
   }
@@ -453,24 +452,22 @@ public final class ServedModels {
     SortedMap<ModelKey, Boolean> served = new TreeMap<>();
     held()
         .filter(held -> !EngineResidency.isEngineModel(held))
-        .forEach(
-            held ->
-                served.merge(
-                    new ModelKey(held.model(), held.version()),
-                    held.state().isServed(),
-                    Boolean::logicalOr));
+        .forEach(held ->
+            served.merge(
+                new ModelKey(held.model(), held.version()),
+                held.state().isServed(),
+                Boolean::logicalOr));
     RepositoryIndexResponse.Builder index = RepositoryIndexResponse.newBuilder();
-    served.forEach(
-        (key, ready) -> {
-          if (ready || !readyOnly) {
-            index.addModels(
-                ModelIndex.newBuilder()
-                    .setName(key.model())
-                    .setVersion(Long.toString(key.version()))
-                    .setState(ready ? "READY" : "UNAVAILABLE")
-                    .setReason(ready ? "" : "stored, loaded by no node"));
-          }
-        });
+    served.forEach((key, ready) -> {
+      if (ready || !readyOnly) {
+        index.addModels(
+            ModelIndex.newBuilder()
+                .setName(key.model())
+                .setVersion(Long.toString(key.version()))
+                .setState(ready ? "READY" : "UNAVAILABLE")
+                .setReason(ready ? "" : "stored, loaded by no node"));
+      }
+    });
     return index.build();
   }
 

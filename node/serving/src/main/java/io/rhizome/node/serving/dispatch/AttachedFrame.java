@@ -68,14 +68,13 @@ public record AttachedFrame(YuvImage image, String camera, Executor encoder, int
   public CompletableFuture<byte[]> embedIn(byte[] message) {
     CompletableFuture<byte[]> whole = new CompletableFuture<>();
     try {
-      encoder.execute(
-          () -> {
-            try {
-              whole.complete(withJpeg(message));
-            } catch (EncodingException | RuntimeException e) {
-              whole.completeExceptionally(e);
-            }
-          });
+      encoder.execute(() -> {
+        try {
+          whole.complete(withJpeg(message));
+        } catch (EncodingException | RuntimeException e) {
+          whole.completeExceptionally(e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       whole.completeExceptionally(
           new EncodingException(ErrorCode.OVERLOADED, "no thread is free to encode the frame"));

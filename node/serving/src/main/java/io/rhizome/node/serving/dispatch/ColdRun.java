@@ -79,30 +79,28 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
 
   @Override
   public void loaded() {
-    context.execute(
-        () -> {
-          if (ended) {
-            return;
-          }
-          running = run.get();
-          if (running == null) {
-            // Evicted again before this request could begin.
-            await();
-          } else {
-            stopTimer();
-          }
-        });
+    context.execute(() -> {
+      if (ended) {
+        return;
+      }
+      running = run.get();
+      if (running == null) {
+        // Evicted again before this request could begin.
+        await();
+      } else {
+        stopTimer();
+      }
+    });
   }
 
   @Override
   public void failed(ServingError error) {
-    context.execute(
-        () -> {
-          if (!ended) {
-            leave();
-            listener.onFailed(error);
-          }
-        });
+    context.execute(() -> {
+      if (!ended) {
+        leave();
+        listener.onFailed(error);
+      }
+    });
   }
 
   @Override

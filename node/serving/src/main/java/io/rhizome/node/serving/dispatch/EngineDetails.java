@@ -111,11 +111,10 @@ public final class EngineDetails {
     Map<NodeId, List<EngineModelInfo>> lists = new HashMap<>(Map.of(self, engines.details()));
     holders.forEach((node, holder) -> lists.put(node, holder.list.getModelsList()));
     Map<String, EngineModelInfo> details = new HashMap<>();
-    lists.forEach(
-        (node, list) ->
-            list.stream()
-                .filter(info -> Objects.equals(node, chosen.get(info.getModel())))
-                .forEach(info -> details.put(info.getModel(), info)));
+    lists.forEach((node, list) ->
+        list.stream()
+            .filter(info -> Objects.equals(node, chosen.get(info.getModel())))
+            .forEach(info -> details.put(info.getModel(), info)));
     return details;
   }
 

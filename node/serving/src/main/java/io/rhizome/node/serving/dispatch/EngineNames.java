@@ -85,16 +85,12 @@ public final class EngineNames {
     Map<String, String> names = shown;
     if (names == null) {
       Map<String, String> found = new HashMap<>();
-      known.forEach(
-          (held, ownNames) ->
-              ownNames.stream()
-                  .filter(own -> ModelNaming.meshName(own).equals(held.model()))
-                  .forEach(
-                      own ->
-                          found.merge(
-                              held.model(),
-                              own,
-                              BinaryOperator.minBy(Comparator.<String>naturalOrder()))));
+      known.forEach((held, ownNames) ->
+          ownNames.stream()
+              .filter(own -> ModelNaming.meshName(own).equals(held.model()))
+              .forEach(own ->
+                  found.merge(
+                      held.model(), own, BinaryOperator.minBy(Comparator.<String>naturalOrder()))));
       shown = found;
       return found;
     }
@@ -134,20 +130,16 @@ public final class EngineNames {
       Set<Advertisement> away =
           absent
               .all()
-              .map(
-                  each ->
-                      new Advertisement(
-                          each.node(),
-                          each.model().model(),
-                          EngineResidency.identity(each.model())))
+              .map(each ->
+                  new Advertisement(
+                      each.node(), each.model().model(), EngineResidency.identity(each.model())))
               .collect(Collectors.toSet());
       // An absent node that has not answered yet is asked when it returns.
       known
           .entrySet()
-          .removeIf(
-              entry ->
-                  !advertised.contains(entry.getKey())
-                      && (entry.getValue().isEmpty() || !away.contains(entry.getKey())));
+          .removeIf(entry ->
+              !advertised.contains(entry.getKey())
+                  && (entry.getValue().isEmpty() || !away.contains(entry.getKey())));
       advertised.stream()
           .filter(each -> known.putIfAbsent(each, List.of()) == null)
           .forEach(unknown::add);

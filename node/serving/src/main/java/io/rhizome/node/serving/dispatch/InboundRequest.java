@@ -132,14 +132,13 @@ public record InboundRequest(
     var unused =
         Objects.requireNonNull(forModel().frame())
             .embedIn(forModel().message().bytes())
-            .whenComplete(
-                (whole, failure) -> {
-                  if (failure == null) {
-                    call.set(attempt.apply(with(new ForModel(whole)))::cancel);
-                  } else {
-                    onFailure.accept(AttachedFrame.errorOf(failure));
-                  }
-                });
+            .whenComplete((whole, failure) -> {
+              if (failure == null) {
+                call.set(attempt.apply(with(new ForModel(whole)))::cancel);
+              } else {
+                onFailure.accept(AttachedFrame.errorOf(failure));
+              }
+            });
     return call;
   }
 }

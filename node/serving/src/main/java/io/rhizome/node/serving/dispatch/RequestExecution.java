@@ -125,12 +125,11 @@ abstract class RequestExecution implements DispatchDriver.Port, StreamHandle {
 
   void start() {
     node.outcomes().addDemand(request, 1);
-    context.execute(
-        () -> {
-          if (!ended) {
-            driver.start();
-          }
-        });
+    context.execute(() -> {
+      if (!ended) {
+        driver.start();
+      }
+    });
   }
 
   /**
@@ -226,10 +225,8 @@ abstract class RequestExecution implements DispatchDriver.Port, StreamHandle {
   }
 
   private void onDefect(Throwable error) {
-    withTraceId(
-        () ->
-            log.error(
-                "request for model '{}' failed with an internal error", request.model(), error));
+    withTraceId(() ->
+        log.error("request for model '{}' failed with an internal error", request.model(), error));
     context.execute(() -> end(new ServingError(ErrorCode.INTERNAL, "internal error")));
   }
 
@@ -475,13 +472,12 @@ abstract class RequestExecution implements DispatchDriver.Port, StreamHandle {
     if (!inbound.isOneOfSeveral()) {
       node.outcomes().addFailed(error.code());
     }
-    withTraceId(
-        () ->
-            log.debug(
-                "request for model '{}' failed: {}: {}",
-                request.model(),
-                error.code(),
-                error.message()));
+    withTraceId(() ->
+        log.debug(
+            "request for model '{}' failed: {}: {}",
+            request.model(),
+            error.code(),
+            error.message()));
     if (span != null) {
       span.fail(error);
     }

@@ -49,10 +49,9 @@ final class ResponseAffinity {
         ResponseOrigin.inRequest(inbound.forEngine().message())
             .map(origin -> keepers(request, origin, members))
             .filter(keepers -> !keepers.isEmpty())
-            .orElseGet(
-                () ->
-                    engines.eligibleHolders(
-                        request.model(), EnginePaths.embeds(inbound.forEngine().message())));
+            .orElseGet(() ->
+                engines.eligibleHolders(
+                    request.model(), EnginePaths.embeds(inbound.forEngine().message())));
     return only.isEmpty() ? request : request.withPath(request.path().withOnly(only));
   }
 

@@ -619,15 +619,14 @@ public final class Serving {
   /** Suggests another holder for a request rejected as overloaded; null if none is known. */
   private HopReport.@Nullable Alternative alternative(Request request) {
     return Candidates.elsewhere(request, view(request), random.get())
-        .map(
-            node ->
-                new HopReport.Alternative(
-                    node.id(),
-                    node.load().inFlight(),
-                    node.load().limit(),
-                    node.load().queueNanos(),
-                    node.load().serviceNanos(),
-                    node.loadAgeNanos()))
+        .map(node ->
+            new HopReport.Alternative(
+                node.id(),
+                node.load().inFlight(),
+                node.load().limit(),
+                node.load().queueNanos(),
+                node.load().serviceNanos(),
+                node.loadAgeNanos()))
         .orElse(null);
   }
 

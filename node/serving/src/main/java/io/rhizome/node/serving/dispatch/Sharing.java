@@ -96,14 +96,13 @@ final class Sharing {
       return false;
     }
     Optional<ShareHolders> found = findHolders(execution.request(), limits);
-    found.ifPresent(
-        holders ->
-            new Parts(execution, InboundRequest.ForModel::new)
-                .start(
-                    holders,
-                    manifests
-                        .apply(execution.request().model(), holders.version())
-                        .thenApplyAsync(model -> InferRows.read(all.bytes(), model), this::parse)));
+    found.ifPresent(holders ->
+        new Parts(execution, InboundRequest.ForModel::new)
+            .start(
+                holders,
+                manifests
+                    .apply(execution.request().model(), holders.version())
+                    .thenApplyAsync(model -> InferRows.read(all.bytes(), model), this::parse)));
     return found.isPresent();
   }
 
@@ -120,13 +119,12 @@ final class Sharing {
         body ->
             new InboundRequest.ForEngine(
                 new EngineRequest(all.method(), all.path(), all.headers(), body));
-    found.ifPresent(
-        holders ->
-            new Parts(execution, part)
-                .start(
-                    holders,
-                    CompletableFuture.completedFuture(all)
-                        .thenApplyAsync(EmbeddingRows::read, this::parse)));
+    found.ifPresent(holders ->
+        new Parts(execution, part)
+            .start(
+                holders,
+                CompletableFuture.completedFuture(all)
+                    .thenApplyAsync(EmbeddingRows::read, this::parse)));
     return found.isPresent();
   }
 
@@ -154,16 +152,14 @@ final class Sharing {
       execution.awaitParts(result, hold);
       var unused =
           reading
-              .thenAccept(
-                  rows ->
-                      rows.ifPresentOrElse(
-                          found -> new SharedRun(this, found, holders, hold, result).start(),
-                          () -> result.cancel(false)))
-              .exceptionally(
-                  failure -> {
-                    result.completeExceptionally(failure);
-                    return null;
-                  });
+              .thenAccept(rows ->
+                  rows.ifPresentOrElse(
+                      found -> new SharedRun(this, found, holders, hold, result).start(),
+                      () -> result.cancel(false)))
+              .exceptionally(failure -> {
+                result.completeExceptionally(failure);
+                return null;
+              });
     }
 
     @Override

@@ -142,15 +142,14 @@ final class StreamExecution extends RequestExecution {
 
   @Override
   public void request(int chunks) {
-    context.execute(
-        () -> {
-          if (wanted == 0) {
-            lastProgressNanos = node.clock().getAsLong();
-          }
-          wanted += chunks;
-          call.request(chunks);
-          sendJoinedChunks();
-        });
+    context.execute(() -> {
+      if (wanted == 0) {
+        lastProgressNanos = node.clock().getAsLong();
+      }
+      wanted += chunks;
+      call.request(chunks);
+      sendJoinedChunks();
+    });
   }
 
   @Override
@@ -408,17 +407,16 @@ final class StreamExecution extends RequestExecution {
         statusError =
             status < FIRST_SERVER_ERROR_STATUS ? ErrorCode.INVALID : ErrorCode.MODEL_FAILED;
       }
-      context.execute(
-          () -> {
-            Map<String, String> all = new HashMap<>(headers);
-            all.put(SERVED_BY, node.view().nameOf(node.self()));
-            all.put(PATH, path());
-            all.put(AnsweringModel.NAME_HEADER, model);
-            if (engine instanceof ModelServerRun) {
-              all.put(AnsweringModel.VERSION_HEADER, Long.toString(version));
-            }
-            StreamExecution.this.onHead(this, node.self(), status, all, RequestTiming.in(headers));
-          });
+      context.execute(() -> {
+        Map<String, String> all = new HashMap<>(headers);
+        all.put(SERVED_BY, node.view().nameOf(node.self()));
+        all.put(PATH, path());
+        all.put(AnsweringModel.NAME_HEADER, model);
+        if (engine instanceof ModelServerRun) {
+          all.put(AnsweringModel.VERSION_HEADER, Long.toString(version));
+        }
+        StreamExecution.this.onHead(this, node.self(), status, all, RequestTiming.in(headers));
+      });
     }
 
     @Override

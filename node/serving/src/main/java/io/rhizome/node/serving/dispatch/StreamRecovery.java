@@ -111,12 +111,11 @@ final class StreamRecovery {
         .filter(member -> member.status().usable() && !Objects.equals(member.id(), holder))
         .flatMap(member -> member.state().models().stream())
         .filter(held -> held.model().equals(model) && held.state().isServed())
-        .anyMatch(
-            held ->
-                !EngineResidency.isEngineModel(held)
-                    || EngineResidency.weights(held)
-                        .filter(weights -> weights.toString().equals(answer.weights()))
-                        .isPresent());
+        .anyMatch(held ->
+            !EngineResidency.isEngineModel(held)
+                || EngineResidency.weights(held)
+                    .filter(weights -> weights.toString().equals(answer.weights()))
+                    .isPresent());
   }
 
   /** The stream has broken off with that error. */

@@ -55,15 +55,14 @@ final class CollectedResponse implements ResponseListener {
   /** Sends the response that is made from the body, or its failure, and releases the memory. */
   void respondWith(CompletableFuture<ModelInferResponse> response, ResponseListener listener) {
     var unused =
-        response.whenComplete(
-            (made, failure) -> {
-              hold.release();
-              if (failure == null) {
-                listener.onResponse(Response.of(made, timing()));
-              } else {
-                listener.onFailed(ApiErrors.of(failure));
-              }
-            });
+        response.whenComplete((made, failure) -> {
+          hold.release();
+          if (failure == null) {
+            listener.onResponse(Response.of(made, timing()));
+          } else {
+            listener.onFailed(ApiErrors.of(failure));
+          }
+        });
   }
 
   /** An engine that streams computes most of its answer after the head. */

@@ -174,10 +174,8 @@ public final class Ingress {
     String name =
         parts.served().names().fallback(asked).models().stream()
             .filter(model -> version.isEmpty() && !parts.served().isServed(asked))
-            .filter(
-                model ->
-                    parts.served().isServed(model)
-                        && parts.serving().mayUse(caller.tenant(), model))
+            .filter(model ->
+                parts.served().isServed(model) && parts.serving().mayUse(caller.tenant(), model))
             .findFirst()
             .orElse(asked);
     Target target = parts.served().names().current(name, 0);

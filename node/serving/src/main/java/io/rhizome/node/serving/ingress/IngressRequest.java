@@ -242,11 +242,10 @@ final class IngressRequest {
           parts
               .served()
               .manifestOf(target)
-              .thenCompose(
-                  model ->
-                      checkVectors(VectorProbe.embeds(model))
-                          .map(CompletableFuture::<Void>failedFuture)
-                          .orElse(CompletableFuture.completedFuture(null))),
+              .thenCompose(model ->
+                  checkVectors(VectorProbe.embeds(model))
+                      .map(CompletableFuture::<Void>failedFuture)
+                      .orElse(CompletableFuture.completedFuture(null))),
           none -> {});
     }
   }
@@ -341,12 +340,11 @@ final class IngressRequest {
     target =
         names()
             .resolve(name.model(), name.version(), parts.runtime().random())
-            .orElseThrow(
-                () ->
-                    new RefusedException(
-                        ErrorCode.UNKNOWN_MODEL,
-                        "policy does not give the name '%s' to version %d"
-                            .formatted(asked.model(), asked.version())));
+            .orElseThrow(() ->
+                new RefusedException(
+                    ErrorCode.UNKNOWN_MODEL,
+                    "policy does not give the name '%s' to version %d"
+                        .formatted(asked.model(), asked.version())));
     stats.setModel(target.model());
     try {
       parts.access().requireModel(caller.tenant(), governedTarget().names());

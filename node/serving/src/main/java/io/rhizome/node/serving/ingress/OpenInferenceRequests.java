@@ -98,14 +98,13 @@ final class OpenInferenceRequests {
       return CompletableFuture.completedFuture(recent.model());
     }
     return describe(target, caller)
-        .thenApply(
-            model -> {
-              if (known.size() >= MAX_KNOWN) {
-                known.clear();
-              }
-              known.put(target.model(), new Known(model, nowNanos));
-              return model;
-            });
+        .thenApply(model -> {
+          if (known.size() >= MAX_KNOWN) {
+            known.clear();
+          }
+          known.put(target.model(), new Known(model, nowNanos));
+          return model;
+        });
   }
 
   /** Asks a server for the tensors of a model. */
@@ -132,14 +131,13 @@ final class OpenInferenceRequests {
     return answer
         .body
         .whenComplete((body, failure) -> hold.release())
-        .thenApply(
-            body -> {
-              try {
-                return AttachedModel.parse(request.model(), body);
-              } catch (IOException e) {
-                throw malformed(e);
-              }
-            });
+        .thenApply(body -> {
+          try {
+            return AttachedModel.parse(request.model(), body);
+          } catch (IOException e) {
+            throw malformed(e);
+          }
+        });
   }
 
   private static CompletionException malformed(Exception cause) {

@@ -35,12 +35,11 @@ public record RequestHints(Priority priority, String affinity) {
     if (urgency != null) {
       priority =
           Priority.parse(urgency)
-              .orElseThrow(
-                  () ->
-                      new MalformedException(
-                          CLASS
-                              + " must be one of "
-                              + Arrays.stream(Priority.values()).map(Priority::text).toList()));
+              .orElseThrow(() ->
+                  new MalformedException(
+                      CLASS
+                          + " must be one of "
+                          + Arrays.stream(Priority.values()).map(Priority::text).toList()));
     }
     String key = affinity == null ? "" : affinity;
     if (key.length() > MAX_AFFINITY) {

@@ -77,14 +77,13 @@ final class RequestSteps {
 
   private void scheduleAfter(CompletableFuture<?> lookup, Step[] steps, int index) {
     var unused =
-        lookup.whenComplete(
-            (done, failure) -> {
-              if (failure == null) {
-                schedule(steps, index);
-              } else {
-                onFailure.accept(failure);
-              }
-            });
+        lookup.whenComplete((done, failure) -> {
+          if (failure == null) {
+            schedule(steps, index);
+          } else {
+            onFailure.accept(failure);
+          }
+        });
   }
 
   private void schedule(Step[] steps, int index) {

@@ -153,14 +153,13 @@ final class ShadowRun implements ResponseListener.Unary {
         end();
         return;
       }
-      offload(
-          () -> {
-            try {
-              comparer.compare(inbound.request().version(), answer, other);
-            } finally {
-              end();
-            }
-          });
+      offload(() -> {
+        try {
+          comparer.compare(inbound.request().version(), answer, other);
+        } finally {
+          end();
+        }
+      });
     }
 
     /** The trial counts errors only on the requests of clients. */

@@ -122,10 +122,9 @@ final class TensorConverter implements Converter {
       request.steps.await(
           frame
               .embedIn(message.bytes())
-              .exceptionallyCompose(
-                  failure ->
-                      CompletableFuture.failedFuture(
-                          new RefusedException(AttachedFrame.errorOf(failure)))),
+              .exceptionallyCompose(failure ->
+                  CompletableFuture.failedFuture(
+                      new RefusedException(AttachedFrame.errorOf(failure)))),
           whole -> message = TensorMessage.of(whole));
     }
   }

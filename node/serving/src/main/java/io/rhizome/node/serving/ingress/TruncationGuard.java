@@ -77,17 +77,16 @@ final class TruncationGuard implements ResponseListener.Unary {
     Optional<Boolean> asked = Truncation.permissionOf(inbound.forModel().message().parse());
     var unused =
         findPermission(asked, response)
-            .whenComplete(
-                (permitted, failure) -> {
-                  if (failure != null) {
-                    onFailed(ApiErrors.of(failure));
-                  } else if (permitted) {
-                    inbound.stats().setTruncatedTexts(cut.size());
-                    client.onResponse(Response.of(response, timing));
-                  } else {
-                    onFailed(refusal(cut, Truncation.tokenLimit(response), asked.isPresent()));
-                  }
-                });
+            .whenComplete((permitted, failure) -> {
+              if (failure != null) {
+                onFailed(ApiErrors.of(failure));
+              } else if (permitted) {
+                inbound.stats().setTruncatedTexts(cut.size());
+                client.onResponse(Response.of(response, timing));
+              } else {
+                onFailed(refusal(cut, Truncation.tokenLimit(response), asked.isPresent()));
+              }
+            });
   }
 
   private CompletableFuture<Boolean> findPermission(

@@ -67,12 +67,11 @@ class CallMemoryTest {
           return () -> late = null;
         };
     RawUnary echo =
-        new RawUnary(
-            (message, headers, call) -> {
-              new GrpcResponse(call, (error, timing) -> new Metadata())
-                  .onResponse(Response.of(message, RequestTiming.ZERO));
-              return () -> {};
-            });
+        new RawUnary((message, headers, call) -> {
+          new GrpcResponse(call, (error, timing) -> new Metadata())
+              .onResponse(Response.of(message, RequestTiming.ZERO));
+          return () -> {};
+        });
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .withChildOption(ChannelOption.ALLOCATOR, buffers)

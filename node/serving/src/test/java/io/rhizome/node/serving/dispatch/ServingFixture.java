@@ -570,16 +570,9 @@ final class ServingFixture {
           .filter(held -> held.state() == Residency.State.READY && held.model().equals(name))
           .filter(held -> version == 0 || held.version() == version)
           .findFirst()
-          .map(
-              held ->
-                  new Manifest(
-                      name,
-                      held.version(),
-                      "echo",
-                      List.of(),
-                      List.of(x),
-                      List.of(y),
-                      new TreeMap<>()))
+          .map(held ->
+              new Manifest(
+                  name, held.version(), "echo", List.of(), List.of(x), List.of(y), new TreeMap<>()))
           .map(manifest -> new ReadyModel(MODEL, manifest));
     }
 

@@ -105,9 +105,8 @@ class SharedEmbeddingsTest {
 
   @Test
   void dropsAPartThatAnotherNodeAnswered() throws IOException {
-    run(
-        node ->
-            node.equals(A) ? signed(A, "same") : Map.of(ResponseListener.SERVED_BY, "stranger"));
+    run(node ->
+        node.equals(A) ? signed(A, "same") : Map.of(ResponseListener.SERVED_BY, "stranger"));
 
     assertThat(client.headers).containsEntry(ResponseListener.SERVED_BY, "a");
   }

@@ -42,7 +42,8 @@ class FormRequestBodyFuzzTest {
             content-disposition: form-data; name=stream\r
             \r
             true\r
-            --a b--""");
+            --a b--\
+            """);
     Fuzzer.run(getClass(), FormRequestBodyFuzzTest::fuzzerTestOneInput, 5_000, valid);
   }
 

@@ -21,11 +21,14 @@ class JsonRequestBodyFuzzTest {
     List<byte[]> valid =
         Fuzzer.utf8(
             """
-            {"model":"m","stream":true,"messages":[{"role":"user","content":"é \\"}"}],"n":1.0}""",
+            {"model":"m","stream":true,"messages":[{"role":"user","content":"é \\"}"}],"n":1.0}\
+            """,
             """
-            {"stream_options":{"include_usage":false,"x":[]},"model":"a\\u0062","stream":null}""",
+            {"stream_options":{"include_usage":false,"x":[]},"model":"a\\u0062","stream":null}\
+            """,
             """
-             { "stream_options" : null , "model" : "m" }""",
+            { "stream_options" : null , "model" : "m" }\
+            """,
             "{}");
     Fuzzer.run(getClass(), JsonRequestBodyFuzzTest::fuzzerTestOneInput, 5_000, valid);
   }

@@ -35,7 +35,8 @@ class TokenReaderTest {
     return List.of(
         """
         {"choices":[{"message":{"tool_calls":[{"function":{"arguments":ANY}}]}}],
-         "usage":{"completion_tokens":3,"prompt_tokens":34,"prompt_tokens_details":ANY}}""",
+         "usage":{"completion_tokens":3,"prompt_tokens":34,"prompt_tokens_details":ANY}}\
+        """,
         """
         : keep-alive {"eval_count":99
 
@@ -53,7 +54,8 @@ class TokenReaderTest {
             "input_tokens" :\t      34,
             "output_tokens" : 3
           }
-        }""",
+        }\
+        """,
         """
         event: response.completed
         data: {"response":{"metadata":ANY,"usage":{"input_tokens":34,"output_tokens":3}}}
@@ -62,7 +64,8 @@ class TokenReaderTest {
         """
         {"content":[{"type":"tool_use","input":ANY}],
          "usage":{"cache_read_input_tokens":30,"cache_creation_input_tokens":3,
-                  "input_tokens":1,"output_tokens":3}}""",
+                  "input_tokens":1,"output_tokens":3}}\
+        """,
         """
         event: message_start
         data: {"message":{"content":[],"usage":{"input_tokens":34,"output_tokens":1}}}

@@ -84,11 +84,10 @@ public final class Checkup {
         MachineChecks.memory(
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize()));
     OnnxRuntime.findFault(config.executor().onnxLibraries())
-        .ifPresent(
-            fault ->
-                results.add(
-                    CheckResult.failed(
-                        "libraries", "no ONNX model loads: " + fault, OnnxRuntime.CACHE_REMEDY)));
+        .ifPresent(fault ->
+            results.add(
+                CheckResult.failed(
+                    "libraries", "no ONNX model loads: " + fault, OnnxRuntime.CACHE_REMEDY)));
     results.addAll(gpus);
     Path llamaServer = config.executor().llamaServer();
     boolean optional = llamaServer == null && EngineChecks.anyAnswers(engines);

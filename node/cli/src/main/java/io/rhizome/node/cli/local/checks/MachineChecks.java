@@ -98,13 +98,12 @@ record MachineChecks(Function<List<String>, Optional<ProgramAnswer>> programs) {
         .findFirst()
         .map(found -> (int) found.group(1).charAt(0))
         .filter(minor -> minor < LEAST_VISUAL_CPP_MINOR)
-        .map(
-            minor ->
-                CheckResult.warning(
-                    "libraries",
-                    "%s has version 14.%d, with which an ONNX model crashes the node"
-                        .formatted(library, minor),
-                    "install Rhizome again with a newer JDK, or delete that file and install the current Visual C++ Redistributable"));
+        .map(minor ->
+            CheckResult.warning(
+                "libraries",
+                "%s has version 14.%d, with which an ONNX model crashes the node"
+                    .formatted(library, minor),
+                "install Rhizome again with a newer JDK, or delete that file and install the current Visual C++ Redistributable"));
   }
 
   static CheckResult memory(long totalBytes) {
@@ -158,11 +157,10 @@ record MachineChecks(Function<List<String>, Optional<ProgramAnswer>> programs) {
 
   private static CheckResult program(String name, Optional<ProgramAnswer> answer, String remedy) {
     return answer
-        .map(
-            ran ->
-                ran.succeeded()
-                    ? CheckResult.ok(name, ran.headline())
-                    : CheckResult.warning(name, "it does not run: " + ran.headline(), remedy))
+        .map(ran ->
+            ran.succeeded()
+                ? CheckResult.ok(name, ran.headline())
+                : CheckResult.warning(name, "it does not run: " + ran.headline(), remedy))
         .orElse(CheckResult.warning(name, NOT_FOUND, remedy));
   }
 

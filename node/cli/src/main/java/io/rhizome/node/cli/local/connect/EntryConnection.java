@@ -65,11 +65,10 @@ final class EntryConnection {
             .connectTimeout(CONNECT_LIMIT)
             .idleTimeout(IDLE_LIMIT)
             .addressResolverGroupFactory(loops -> DefaultAddressResolverGroup.INSTANCE)
-            .tlsCustomizer(
-                tls ->
-                    tls.protocols(TlsProfile.PROTOCOL)
-                        .endpointIdentificationAlgorithm("HTTPS")
-                        .trustManager(ports.credentials().trustFor(ports.grpc())))
+            .tlsCustomizer(tls ->
+                tls.protocols(TlsProfile.PROTOCOL)
+                    .endpointIdentificationAlgorithm("HTTPS")
+                    .trustManager(ports.credentials().trustFor(ports.grpc())))
             .build();
     http = client(ports, ports.httpPort(), ports.httpTls());
     grpc =

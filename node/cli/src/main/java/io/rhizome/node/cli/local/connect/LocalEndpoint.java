@@ -108,12 +108,11 @@ final class LocalEndpoint implements AutoCloseable {
                 more -> held.get() + more <= MAX_BODY_BYTES && reserve(held, more),
                 sender);
     return HttpResponse.of(
-        sent.exceptionally(
-            failure ->
-                LocalErrors.response(
-                    ctx,
-                    new ServingError(
-                        ErrorCode.CANCELLED, "the request ended before its body was read"))));
+        sent.exceptionally(failure ->
+            LocalErrors.response(
+                ctx,
+                new ServingError(
+                    ErrorCode.CANCELLED, "the request ended before its body was read"))));
   }
 
   private boolean reserve(AtomicLong held, long bytes) {

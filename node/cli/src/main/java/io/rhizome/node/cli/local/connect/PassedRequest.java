@@ -172,24 +172,22 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
             ? request.subscribeOn(ctx.eventLoop().withoutContext()).withHeaders(headers)
             : HttpRequest.of(headers.build(), HttpData.wrap(bytes));
     CompletableFuture<HttpResponse> started = new CompletableFuture<>();
-    attempt.cancelWith(
-        () -> {
-          var unused = started.thenAccept(HttpResponse::abort);
-        });
+    attempt.cancelWith(() -> {
+      var unused = started.thenAccept(HttpResponse::abort);
+    });
     // Armeria forbids a call within the context of another request, in which this may run.
     ctx.eventLoop()
         .withoutContext()
-        .execute(
-            () -> {
-              try {
-                long sentNanos = System.nanoTime();
-                HttpResponse upstream = connection.send(sent, grpc);
-                upstream.subscribe(new Relay(attempt, sentNanos), ctx.eventLoop().withoutContext());
-                started.complete(upstream);
-              } catch (RuntimeException e) {
-                attempt.onBroken(e.toString());
-              }
-            });
+        .execute(() -> {
+          try {
+            long sentNanos = System.nanoTime();
+            HttpResponse upstream = connection.send(sent, grpc);
+            upstream.subscribe(new Relay(attempt, sentNanos), ctx.eventLoop().withoutContext());
+            started.complete(upstream);
+          } catch (RuntimeException e) {
+            attempt.onBroken(e.toString());
+          }
+        });
   }
 
   @Override
@@ -396,11 +394,10 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
         offer(heldHeaders);
       }
       var unused =
-          delivered.thenRun(
-              () -> {
-                attempt.onComplete();
-                end();
-              });
+          delivered.thenRun(() -> {
+            attempt.onComplete();
+            end();
+          });
     }
 
     private void end() {

@@ -69,10 +69,9 @@ final class Agreement {
   /** Returns the number of samples that agree. */
   long count() {
     return errors.stream()
-        .filter(
-            sample ->
-                sample.entrySet().stream()
-                    .allMatch(error -> error.getKey().relativeError(error.getValue()) <= MAX_ERROR))
+        .filter(sample ->
+            sample.entrySet().stream()
+                .allMatch(error -> error.getKey().relativeError(error.getValue()) <= MAX_ERROR))
         .count();
   }
 

@@ -135,16 +135,13 @@ public final class ConversionCheck {
             manifest.inputs(),
             manifest.clientInputs(),
             TextShapes.expected(manifest, example.inputs()))
-        .anyMatch(
-            specs ->
-                example.inputs().stream()
-                    .allMatch(
-                        input ->
-                            specs.stream()
-                                .anyMatch(
-                                    spec ->
-                                        spec.name().equals(input.name())
-                                            && spec.datatype() == input.datatype())));
+        .anyMatch(specs ->
+            example.inputs().stream()
+                .allMatch(input ->
+                    specs.stream()
+                        .anyMatch(spec ->
+                            spec.name().equals(input.name())
+                                && spec.datatype() == input.datatype())));
   }
 
   private static String describe(Path file, Example example) {

@@ -219,11 +219,10 @@ public final class Converter {
       throws IOException, InterruptedException {
     return new CachedPythons(cache.resolve("python"), programs, report)
         .find(original.kind().packages, scikitLearn, own)
-        .orElseThrow(
-            () ->
-                new ConfigException(
-                    "uv could not install the packages, as %s shows; try again, or name a Python that has them with --python"
-                        .formatted(log)));
+        .orElseThrow(() ->
+            new ConfigException(
+                "uv could not install the packages, as %s shows; try again, or name a Python that has them with --python"
+                    .formatted(log)));
   }
 
   private boolean isUsable(String python) throws IOException, InterruptedException {

@@ -161,10 +161,9 @@ final class TableCheck {
     return outputs.stream()
         .filter(output -> output.datatype() == Datatype.FP32)
         .map(TensorNumbers::of)
-        .allMatch(
-            numbers ->
-                IntStream.range(0, numbers.count())
-                    .allMatch(i -> Float.isFinite(numbers.get(i).floatValue())));
+        .allMatch(numbers ->
+            IntStream.range(0, numbers.count())
+                .allMatch(i -> Float.isFinite(numbers.get(i).floatValue())));
   }
 
   private JsonNode instances(JsonNode recorded) {

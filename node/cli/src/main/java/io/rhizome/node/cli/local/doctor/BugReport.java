@@ -35,12 +35,8 @@ record BugReport(RunChecksResponse checkup, List<ProblemInfo> problems, List<Str
     new TreeMap<>(checkup.getSettingsMap()).forEach(report.putObject("settings")::put);
     // The texts of a problem may quote an engine or a receiver.
     ArrayNode kinds = report.putArray("problems");
-    problems.forEach(
-        problem ->
-            kinds
-                .addObject()
-                .put("kind", problem.getKind())
-                .put("severity", problem.getSeverity()));
+    problems.forEach(problem ->
+        kinds.addObject().put("kind", problem.getKind()).put("severity", problem.getSeverity()));
     log.stream()
         .skip(Math.max(0, log.size() - LOG_LINES))
         .flatMap(line -> LogLine.withoutValues(line).stream())

@@ -225,12 +225,11 @@ final class PeerChecks implements AutoCloseable {
             peer,
             LinkProbeServiceGrpc.getProbeMethod(),
             PathProbe.PADDED.getDefaultInstanceForType())
-        .handle(
-            (answer, error) -> {
-              Status status = error == null ? Status.OK : Status.fromThrowable(error);
-              return status.getCode() == Status.Code.UNAVAILABLE
-                  && PathFault.of(status) == PathFault.REFUSED;
-            });
+        .handle((answer, error) -> {
+          Status status = error == null ? Status.OK : Status.fromThrowable(error);
+          return status.getCode() == Status.Code.UNAVAILABLE
+              && PathFault.of(status) == PathFault.REFUSED;
+        });
   }
 
   /** The answers only inform the operator, so any key of the peer will do. */
@@ -263,10 +262,9 @@ final class PeerChecks implements AutoCloseable {
         var large =
             calls
                 .call(peer, LinkProbeServiceGrpc.getProbeMethod(), PathProbe.PADDED)
-                .handle(
-                    (answer, error) ->
-                        error != null
-                            && PathFault.of(Status.fromThrowable(error)) == PathFault.STALLED);
+                .handle((answer, error) ->
+                    error != null
+                        && PathFault.of(Status.fromThrowable(error)) == PathFault.STALLED);
         if (large.join()) {
           return List.of(
               CheckResult.failed(

@@ -49,16 +49,15 @@ record Download(
           .lines()
           .filter(line -> !line.startsWith("#"))
           .map(line -> line.split("\t", -1))
-          .map(
-              fields ->
-                  new Download(
-                      GpuLibrary.valueOf(fields[0]),
-                      fields[1],
-                      Long.parseLong(fields[2]),
-                      Checksum.sha256(fields[3]),
-                      Registry.valueOf(fields[4]),
-                      fields[5],
-                      fields[6]))
+          .map(fields ->
+              new Download(
+                  GpuLibrary.valueOf(fields[0]),
+                  fields[1],
+                  Long.parseLong(fields[2]),
+                  Checksum.sha256(fields[3]),
+                  Registry.valueOf(fields[4]),
+                  fields[5],
+                  fields[6]))
           .toList();
     }
   }

@@ -51,11 +51,10 @@ final class GpuOptions {
     }
     NodeConfig node =
         MachineSettings.find(path, damaged -> {})
-            .orElseThrow(
-                () ->
-                    new ConfigException(
-                        "this machine has no node yet; run `rhizome up` or `rhizome join` first, or"
-                            + " give the node's directory"))
+            .orElseThrow(() ->
+                new ConfigException(
+                    "this machine has no node yet; run `rhizome up` or `rhizome join` first, or"
+                        + " give the node's directory"))
             .config();
     return node.executorConfig();
   }

@@ -112,10 +112,9 @@ final class GpuSetupCommand implements Callable<Integer> {
     String restart =
         ServiceDropIn.ofThisMachine()
             .install(directory)
-            .map(
-                unit ->
-                    "the service may now use GPUs; run: systemctl daemon-reload && systemctl restart "
-                        + unit)
+            .map(unit ->
+                "the service may now use GPUs; run: systemctl daemon-reload && systemctl restart "
+                    + unit)
             .orElse(
                 INTEL.equals(target)
                     ? "restart the node, and load a model there with --device gpu:N"

@@ -89,25 +89,23 @@ public record CodeRedeemer(PairingCode code, @Nullable Endpoint address) {
     Set<Endpoint> asked = ConcurrentHashMap.newKeySet();
     Set<Endpoint> silent = ConcurrentHashMap.newKeySet();
     LanSearch search =
-        LanSearch.start(
-            heard -> {
-              Endpoint node = heard.address();
-              if (found.isDone() || asked.size() >= MAX_ASKED || !asked.add(node)) {
-                return;
-              }
-              silent.add(node);
-              var unused =
-                  client
-                      .begin(node)
-                      .whenComplete(
-                          (begun, failure) -> {
-                            if (failure == null && begun.knowsCode()) {
-                              found.complete(begun);
-                            } else if (failure == null) {
-                              silent.remove(node);
-                            }
-                          });
-            });
+        LanSearch.start(heard -> {
+          Endpoint node = heard.address();
+          if (found.isDone() || asked.size() >= MAX_ASKED || !asked.add(node)) {
+            return;
+          }
+          silent.add(node);
+          var unused =
+              client
+                  .begin(node)
+                  .whenComplete((begun, failure) -> {
+                    if (failure == null && begun.knowsCode()) {
+                      found.complete(begun);
+                    } else if (failure == null) {
+                      silent.remove(node);
+                    }
+                  });
+        });
     try (search) {
       return found.get(SEARCH_TIME.toSeconds(), TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException e) {

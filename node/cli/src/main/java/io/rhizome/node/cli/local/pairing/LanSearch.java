@@ -39,12 +39,11 @@ public final class LanSearch implements AutoCloseable {
         .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
         .distinct()
         .limit(MAX_NETWORKS)
-        .forEach(
-            address -> {
-              Thread thread = new Thread(() -> search.run(address, listener), "rhizome-search");
-              thread.setDaemon(true);
-              thread.start();
-            });
+        .forEach(address -> {
+          Thread thread = new Thread(() -> search.run(address, listener), "rhizome-search");
+          thread.setDaemon(true);
+          thread.start();
+        });
     return search;
   }
 

@@ -238,9 +238,8 @@ final class PodPrepareCommand implements Callable<Integer> {
     List<Roster.Entry> siblings = new ArrayList<>();
     if (!alone) {
       firstSiblings(pod, podKeys())
-          .forEach(
-              (sibling, key) ->
-                  siblings.add(Roster.Entry.of(sibling.node(site), key, new TreeMap<>())));
+          .forEach((sibling, key) ->
+              siblings.add(Roster.Entry.of(sibling.node(site), key, new TreeMap<>())));
     }
     return new Renewers(siblings, List.of());
   }
@@ -320,14 +319,13 @@ final class PodPrepareCommand implements Callable<Integer> {
   private JoinToken withSiblings(JoinToken token, PodName pod, PodKeys podKeys) {
     List<JoinSeed> siblings = new ArrayList<>();
     firstSiblings(pod, podKeys)
-        .forEach(
-            (sibling, key) ->
-                siblings.add(
-                    JoinSeed.newBuilder()
-                        .setAddress(
-                            new Endpoint(sibling + "." + peers, PodDirectory.MESH_PORT).toString())
-                        .setNode(ByteString.copyFrom(key.nodeId().bytes()))
-                        .build()));
+        .forEach((sibling, key) ->
+            siblings.add(
+                JoinSeed.newBuilder()
+                    .setAddress(
+                        new Endpoint(sibling + "." + peers, PodDirectory.MESH_PORT).toString())
+                    .setNode(ByteString.copyFrom(key.nodeId().bytes()))
+                    .build()));
     List<JoinSeed> all = new ArrayList<>(token.getSeedsList());
     all.addAll(release.founding == null ? all.size() : 0, siblings);
     return token.toBuilder().clearSeeds().addAllSeeds(all).build();

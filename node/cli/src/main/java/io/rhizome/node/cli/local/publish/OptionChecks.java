@@ -45,17 +45,16 @@ final class OptionChecks {
       throw new ConfigException("--prompt is for models that embed only texts; leave it out");
     }
     Map<String, String> named = new TreeMap<>();
-    prompts.forEach(
-        (name, text) -> {
-          if (!name.matches("[A-Za-z0-9][\\w.-]{0,39}")
-              || text.length() > MAX_PROMPT_CHARS
-              || named.size() == MAX_PROMPTS) {
-            throw new ConfigException(
-                "--prompt '%s': give up to %d prompts of up to %d characters, each with a name such as query or passage"
-                    .formatted(name, MAX_PROMPTS, MAX_PROMPT_CHARS));
-          }
-          named.put(Prompts.PARAMETER_PREFIX + name, text);
-        });
+    prompts.forEach((name, text) -> {
+      if (!name.matches("[A-Za-z0-9][\\w.-]{0,39}")
+          || text.length() > MAX_PROMPT_CHARS
+          || named.size() == MAX_PROMPTS) {
+        throw new ConfigException(
+            "--prompt '%s': give up to %d prompts of up to %d characters, each with a name such as query or passage"
+                .formatted(name, MAX_PROMPTS, MAX_PROMPT_CHARS));
+      }
+      named.put(Prompts.PARAMETER_PREFIX + name, text);
+    });
     return named;
   }
 
@@ -78,10 +77,9 @@ final class OptionChecks {
       }
     }
     Batching.invalidValueIn(given)
-        .ifPresent(
-            fault -> {
-              throw new ConfigException("--param: " + fault);
-            });
+        .ifPresent(fault -> {
+          throw new ConfigException("--param: " + fault);
+        });
   }
 
   /** Warns if only their order tells several inputs of a TorchScript model apart. */

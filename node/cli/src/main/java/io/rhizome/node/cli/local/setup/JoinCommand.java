@@ -350,17 +350,16 @@ public final class JoinCommand implements Callable<Integer> {
     Map<String, Integer> ports =
         new TreeMap<>(
             Map.of("--api-port", apiPort, "--http-port", httpPort, "--mesh-port", meshPort));
-    ports.forEach(
-        (option, port) -> {
-          try {
-            new ServerSocket(port).close();
-          } catch (IOException | IllegalArgumentException e) {
-            throw new ConfigException(
-                "cannot listen on port %d (%s); choose another with %s"
-                    .formatted(port, e.getMessage(), option),
-                e);
-          }
-        });
+    ports.forEach((option, port) -> {
+      try {
+        new ServerSocket(port).close();
+      } catch (IOException | IllegalArgumentException e) {
+        throw new ConfigException(
+            "cannot listen on port %d (%s); choose another with %s"
+                .formatted(port, e.getMessage(), option),
+            e);
+      }
+    });
   }
 
   private void noteUpgrades(JoinResponse response) {
@@ -399,16 +398,15 @@ public final class JoinCommand implements Callable<Integer> {
     SortedMap<String, String> claims = new TreeMap<>(labels);
     joinToken
         .getLabelsMap()
-        .forEach(
-            (label, claim) -> {
-              if (claim.getValuesCount() == 1) {
-                claims.putIfAbsent(label, claim.getValues(0));
-              } else if (!claims.containsKey(label)) {
-                throw new ConfigException(
-                    "the token allows several values; choose one: --label %s=%s"
-                        .formatted(label, String.join("|", claim.getValuesList())));
-              }
-            });
+        .forEach((label, claim) -> {
+          if (claim.getValuesCount() == 1) {
+            claims.putIfAbsent(label, claim.getValues(0));
+          } else if (!claims.containsKey(label)) {
+            throw new ConfigException(
+                "the token allows several values; choose one: --label %s=%s"
+                    .formatted(label, String.join("|", claim.getValuesList())));
+          }
+        });
     return claims;
   }
 

@@ -77,15 +77,14 @@ public final class KeptFiles {
   /** Keeps what the file had, because it may be an edit: a text in UTF-16 has zeros too. */
   private static void restore(Path file, String text) throws IOException {
     log.warn("{} is damaged, and gets its content of the last start again", file);
-    Housekeeping.attempt(
-        () -> {
-          if (!read(file).replace("\0", "").isEmpty()) {
-            Path aside = file.resolveSibling(file.getFileName() + ".unread");
-            DurableFiles.replacePrivate(aside, Files.readAllBytes(file));
-            log.warn("its former content is kept in {}", aside);
-          }
-          DurableFiles.replacePrivate(file, text);
-        });
+    Housekeeping.attempt(() -> {
+      if (!read(file).replace("\0", "").isEmpty()) {
+        Path aside = file.resolveSibling(file.getFileName() + ".unread");
+        DurableFiles.replacePrivate(aside, Files.readAllBytes(file));
+        log.warn("its former content is kept in {}", aside);
+      }
+      DurableFiles.replacePrivate(file, text);
+    });
   }
 
   /** An operator who deletes the last lines of the settings leaves a whole line at the end. */

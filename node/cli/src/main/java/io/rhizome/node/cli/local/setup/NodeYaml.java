@@ -58,26 +58,26 @@ record NodeYaml(
         roster.isEmpty()
             ? ""
             : """
-                # The founding nodes and their labels. All founders need the same file, which is copied
-                # into policy at the first start.
-                roster: %s
-                # The secret of all members, until policy replaces it. Keep it secret.
-                meshKey: %s
-              """
+              # The founding nodes and their labels. All founders need the same file, which is copied
+              # into policy at the first start.
+              roster: %s
+              # The secret of all members, until policy replaces it. Keep it secret.
+              meshKey: %s
+            """
                 .formatted(roster, meshKey);
     if (!clientBind.equals(PAIRED)) {
       return founding.isEmpty() ? "" : "identity:\n" + founding + "\n";
     }
     return """
-        identity:
-        %s  # The node signs its certificate with this key, or asks the member that has the key.
-          authority: ../%s
+    identity:
+    %s  # The node signs its certificate with this key, or asks the member that has the key.
+      authority: ../%s
 
-        engineSearch:
-          # The loopback ports at which the node looks for engines, unless 'engines' is set.
-          ports: [%s]
+    engineSearch:
+      # The loopback ports at which the node looks for engines, unless 'engines' is set.
+      ports: [%s]
 
-        """
+    """
         .formatted(founding, MeshAuthority.KEY_FILE, ENGINE_PORTS.replace(",", ", "));
   }
 
@@ -100,75 +100,75 @@ record NodeYaml(
 
   String text() {
     return """
-        # One node of the mesh. Start it with: rhizome up%s
-        # Every key can also be set by environment (mesh.port is RHIZOME_MESH_PORT) or by flag
-        # (--set mesh.port=7710). Relative paths start at this file.
+    # One node of the mesh. Start it with: rhizome up%s
+    # Every key can also be set by environment (mesh.port is RHIZOME_MESH_PORT) or by flag
+    # (--set mesh.port=7710). Relative paths start at this file.
 
-        node:
-          # The node's name.
-          name: %s
+    node:
+      # The node's name.
+      name: %s
 
-        # The data directory: identity/, policy/, models/ and a lock file. One per node.
-        data: .
+    # The data directory: identity/, policy/, models/ and a lock file. One per node.
+    data: .
 
-        %smesh:
-          # The port for peers: TCP (mutual TLS) and UDP (encrypted gossip).
-        %s
+    %smesh:
+      # The port for peers: TCP (mutual TLS) and UDP (encrypted gossip).
+    %s
 
-        api:
-          # The gRPC port for clients. Unless bound to loopback, it uses TLS with the node's key
-          # and requires API keys; with 'bind: auto', only from other machines. To turn TLS off:
-          # plaintext: true
-        %s
-          # Lets any client load and unload models on this node, as in Triton. An operator
-          # can always do so with: rhizome model load.
-          # allowModelControl: true
+    api:
+      # The gRPC port for clients. Unless bound to loopback, it uses TLS with the node's key
+      # and requires API keys; with 'bind: auto', only from other machines. To turn TLS off:
+      # plaintext: true
+    %s
+      # Lets any client load and unload models on this node, as in Triton. An operator
+      # can always do so with: rhizome model load.
+      # allowModelControl: true
 
-        http:
-          # The REST port for clients.
-          bind: %s
-          port: %d
-          # To turn TLS off:
-          # plaintext: true
-          # The clients of a reverse proxy on this machine need API keys, at both ports.
-          proxiedClients: keys
-          # Origins allowed by CORS; none by default.
-          # corsOrigins:
-          #   - https://app.example.org
+    http:
+      # The REST port for clients.
+      bind: %s
+      port: %d
+      # To turn TLS off:
+      # plaintext: true
+      # The clients of a reverse proxy on this machine need API keys, at both ports.
+      proxiedClients: keys
+      # Origins allowed by CORS; none by default.
+      # corsOrigins:
+      #   - https://app.example.org
 
-        # Mesh addresses to join through; any one that is up is enough.
-        seeds:
-        %s
+    # Mesh addresses to join through; any one that is up is enough.
+    seeds:
+    %s
 
-        # Labels of your own; region, security, site and tier come with enrollment.
-        # labels:
-        #   rack: r12
+    # Labels of your own; region, security, site and tier come with enrollment.
+    # labels:
+    #   rack: r12
 
-        executor:
-          # The number of concurrent requests; 0 means one per core.
-          workers: 0
-          # The number of requests that may wait for a worker.
-          queue: 256
+    executor:
+      # The number of concurrent requests; 0 means one per core.
+      workers: 0
+      # The number of requests that may wait for a worker.
+      queue: 256
 
-        request:
-          # The timeout of requests without a deadline.
-          defaultTimeout: 30s
-          # The largest request.
-          maxBytes: 16MiB
+    request:
+      # The timeout of requests without a deadline.
+      defaultTimeout: 30s
+      # The largest request.
+      maxBytes: 16MiB
 
-        # Batch jobs of the site. Two more ports, used once there are jobs; by default the two
-        # after mesh.port.
-        # jobs:
-        #   enabled: true
-        #   maxBytes: 4GiB
+    # Batch jobs of the site. Two more ports, used once there are jobs; by default the two
+    # after mesh.port.
+    # jobs:
+    #   enabled: true
+    #   maxBytes: 4GiB
 
-        policy:
-          # The time after which an unreachable voter is replaced.
-          replaceVoterAfter: 60s
+    policy:
+      # The time after which an unreachable voter is replaced.
+      replaceVoterAfter: 60s
 
-        # Lets the mesh's operators replace this node's program, with: rhizome upgrade
-        %supgrades: {allow: true}
-        """
+    # Lets the mesh's operators replace this node's program, with: rhizome upgrade
+    %supgrades: {allow: true}
+    """
         .formatted(
             clientBind.equals(PAIRED) ? "" : " THIS_DIRECTORY",
             name,

@@ -148,37 +148,36 @@ record OwnerService(String name, boolean root, Map<String, String> environment) 
     }
     StringBuilder variables = new StringBuilder();
     new TreeMap<>(environment)
-        .forEach(
-            (variable, value) -> {
-              if (KEPT.matcher(variable).matches()) {
-                variables.append("Environment=" + quote(variable + "=" + value) + "\n");
-              }
-            });
+        .forEach((variable, value) -> {
+          if (KEPT.matcher(variable).matches()) {
+            variables.append("Environment=" + quote(variable + "=" + value) + "\n");
+          }
+        });
     return """
-        # Written by `rhizome %s --service`, which replaces this file.
-        [Unit]
-        Description=Rhizome %s
-        Wants=network-online.target
-        After=network-online.target
+    # Written by `rhizome %s --service`, which replaces this file.
+    [Unit]
+    Description=Rhizome %s
+    Wants=network-online.target
+    After=network-online.target
 
-        [Service]
-        ExecStart=%s
-        WorkingDirectory=/
-        %sUMask=0077
-        LimitNOFILE=65536
-        LimitCORE=0
-        # Java ends with this status after SIGTERM.
-        SuccessExitStatus=143
-        Restart=on-failure
-        RestartSec=2s
-        TimeoutStopSec=20s
-        KillMode=mixed
-        OOMPolicy=continue
-        NoNewPrivileges=yes
+    [Service]
+    ExecStart=%s
+    WorkingDirectory=/
+    %sUMask=0077
+    LimitNOFILE=65536
+    LimitCORE=0
+    # Java ends with this status after SIGTERM.
+    SuccessExitStatus=143
+    Restart=on-failure
+    RestartSec=2s
+    TimeoutStopSec=20s
+    KillMode=mixed
+    OOMPolicy=continue
+    NoNewPrivileges=yes
 
-        [Install]
-        WantedBy=%s.target
-        """
+    [Install]
+    WantedBy=%s.target
+    """
         .formatted(command, role, start, variables, root ? "multi-user" : "default");
   }
 

@@ -88,13 +88,11 @@ final class SystemdService {
     StringBuilder text =
         new StringBuilder(file.isEmpty() || file.endsWith("\n") ? file : file + "\n");
     new TreeMap<>(environment)
-        .forEach(
-            (name, value) -> {
-              if (name.matches("(?i)(https|all|no)_proxy")) {
-                text.append(
-                    name + "=\"" + value.strip().replaceAll("[\\\\\"$`]", "\\\\$0") + "\"\n");
-              }
-            });
+        .forEach((name, value) -> {
+          if (name.matches("(?i)(https|all|no)_proxy")) {
+            text.append(name + "=\"" + value.strip().replaceAll("[\\\\\"$`]", "\\\\$0") + "\"\n");
+          }
+        });
     return text.toString();
   }
 

@@ -149,10 +149,8 @@ public final class UpCommand implements Callable<Integer> {
         requireFoundingMeant(flags);
       }
     }
-    joined.ifPresent(
-        file ->
-            out.println(
-                "this machine has joined a mesh; `rhizome up --new-mesh` would found another"));
+    joined.ifPresent(file ->
+        out.println("this machine has joined a mesh; `rhizome up --new-mesh` would found another"));
     if (!service) {
       return joined.isPresent() ? runFile(joined.get()) : run(first, flags);
     }

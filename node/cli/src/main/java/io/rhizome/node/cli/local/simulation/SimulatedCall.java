@@ -58,10 +58,9 @@ final class SimulatedCall implements NodePaths.Call {
   private void takeNextPath() {
     Optional<PeerPath> next =
         paths.ranked(peer, mayPass).stream()
-            .filter(
-                path ->
-                    mayMove()
-                        && taken.stream().noneMatch(old -> old.isClosed() && old.path.equals(path)))
+            .filter(path ->
+                mayMove()
+                    && taken.stream().noneMatch(old -> old.isClosed() && old.path.equals(path)))
             .findFirst();
     if (next.isPresent()) {
       moveTo(next.get());
@@ -76,12 +75,11 @@ final class SimulatedCall implements NodePaths.Call {
     SimulatedConnection current = connection();
     paths.ranked(peer, mayPass).stream()
         .findFirst()
-        .filter(
-            best ->
-                mayMove()
-                    && (best.equals(current.path)
-                        ? current.isOutdated()
-                        : paths.isBetter(best, current.path, mayPass)))
+        .filter(best ->
+            mayMove()
+                && (best.equals(current.path)
+                    ? current.isOutdated()
+                    : paths.isBetter(best, current.path, mayPass)))
         .ifPresent(this::moveTo);
     if (current.isStalled() && (progress == Progress.UNSENT || progress == Progress.SENT)) {
       caller.onStalled();

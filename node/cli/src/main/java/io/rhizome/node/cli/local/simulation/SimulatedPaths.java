@@ -45,12 +45,11 @@ final class SimulatedPaths implements NodePaths {
   SimulatedPaths(NodePolicy.Host host) {
     this.host = host;
     table =
-        new PathTable(
-            peer ->
-                new LinkProfile(
-                    host.isMetered(peer),
-                    false,
-                    Math.max(0, host.membership().member(peer).map(Member::rttNanos).orElse(0L))));
+        new PathTable(peer ->
+            new LinkProfile(
+                host.isMetered(peer),
+                false,
+                Math.max(0, host.membership().member(peer).map(Member::rttNanos).orElse(0L))));
   }
 
   @Override

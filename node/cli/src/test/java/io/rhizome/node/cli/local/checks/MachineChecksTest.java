@@ -98,14 +98,10 @@ class MachineChecksTest {
             "ok",
             "N-113000-gabc",
             "ok")
-        .forEach(
-            (version, level) ->
-                assertThat(
-                        answering(true, "ffmpeg version " + version + " Copyright")
-                            .ffmpeg()
-                            .level())
-                    .as(version)
-                    .hasToString(level));
+        .forEach((version, level) ->
+            assertThat(answering(true, "ffmpeg version " + version + " Copyright").ffmpeg().level())
+                .as(version)
+                .hasToString(level));
   }
 
   @Test

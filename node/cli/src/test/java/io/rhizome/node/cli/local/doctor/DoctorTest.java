@@ -28,11 +28,11 @@ class DoctorTest {
           dir.resolve(NodeConfig.FILE),
           ANY_PORTS
               + """
-          http: {port: %d}
-          seeds: ["127.0.0.1:%<d"]
-          labels: {note: hunter2}
-          telemetry: {otlp: "https://collector.example?token=a@hunter2"}
-          """
+              http: {port: %d}
+              seeds: ["127.0.0.1:%<d"]
+              labels: {note: hunter2}
+              telemetry: {otlp: "https://collector.example?token=a@hunter2"}
+              """
                   .formatted(taken.getLocalPort()));
 
       CliRun run =
@@ -66,11 +66,10 @@ class DoctorTest {
     CliRun zeroed = CliRun.of("doctor", dir.toString());
 
     assertThat(List.of(missing, zeroed))
-        .allSatisfy(
-            run -> {
-              assertThat(run.status()).isEqualTo(1);
-              assertThat(run.out()).contains("has lost its key", "restore it from a backup");
-            });
+        .allSatisfy(run -> {
+          assertThat(run.status()).isEqualTo(1);
+          assertThat(run.out()).contains("has lost its key", "restore it from a backup");
+        });
   }
 
   @Test

@@ -143,10 +143,9 @@ class ReplaceKeyCommandTest {
   }
 
   private static CompletionStage<?> lost(CompletionStage<?> answer) {
-    return answer.thenCompose(
-        any ->
-            CompletableFuture.failedFuture(
-                new PolicyException(PolicyException.Code.UNKNOWN, "the answer is lost")));
+    return answer.thenCompose(any ->
+        CompletableFuture.failedFuture(
+            new PolicyException(PolicyException.Code.UNKNOWN, "the answer is lost")));
   }
 
   private Enrollments enrollments() {

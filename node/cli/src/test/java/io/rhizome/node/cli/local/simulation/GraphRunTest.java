@@ -57,9 +57,8 @@ class GraphRunTest {
         run("graph: {shape: line, sites: 10}\nmodels: [{name: m, holders: s1, constant: true}]");
 
     assertThat(from(result, "s9", 0))
-        .allMatch(
-            r ->
-                r.relays().size() == 7 && r.bytes() > 8 * 11_000 && r.latencyNanos() > 180_000_000);
+        .allMatch(r ->
+            r.relays().size() == 7 && r.bytes() > 8 * 11_000 && r.latencyNanos() > 180_000_000);
     assertThat(from(result, "s10", 0)).noneMatch(RequestResult::isAnswered);
     assertThat(result.links()).hasSize(18);
   }
@@ -69,9 +68,9 @@ class GraphRunTest {
     MeshResult result =
         run(
             """
-        graph: {shape: ring, sites: 3, links: [{between: [s1, s3], rtt: 600ms}]}
-        models: [{name: m, holders: s3}]
-        """);
+            graph: {shape: ring, sites: 3, links: [{between: [s1, s3], rtt: 600ms}]}
+            models: [{name: m, holders: s3}]
+            """);
 
     assertThat(from(result, "s1", 0)).allMatch(r -> r.relays().equals(List.of("s2")));
   }
@@ -93,11 +92,11 @@ class GraphRunTest {
     MeshResult result =
         run(
             """
-        graph: {shape: line, sites: 6}
-        tiers: {edge: {bandwidth: 20Mbit}}
-        models: [{name: m, holders: s1, size: 20MB}]
-        timeline: [{at: 1s, load: {model: m, on: edge}}]
-        """);
+            graph: {shape: line, sites: 6}
+            tiers: {edge: {bandwidth: 20Mbit}}
+            models: [{name: m, holders: s1, size: 20MB}]
+            timeline: [{at: 1s, load: {model: m, on: edge}}]
+            """);
 
     // Headers add about 7%.
     assertThat(result.links())
@@ -111,11 +110,11 @@ class GraphRunTest {
     MeshResult result =
         run(
             """
-        graph: {links: [{between: [a, b], rtt: 100ms, loss: 1%}]}
-        sites: [{name: b, users: 0}]
-        models: [{name: m, holders: b, request: 168KB, constant: true}]
-        workload: {rate: 0.2}
-        """);
+            graph: {links: [{between: [a, b], rtt: 100ms, loss: 1%}]}
+            sites: [{name: b, users: 0}]
+            models: [{name: m, holders: b, request: 168KB, constant: true}]
+            workload: {rate: 0.2}
+            """);
 
     // 1,448 bytes × 1.22 / (100 ms × √0.01) are 177 kB/s, and the request has 177 kB with headers.
     assertThat(result.millis(RequestResult::latencyNanos, 0.1))
@@ -156,19 +155,19 @@ class GraphRunTest {
       delimiter = '|',
       textBlock =
           """
-      graph: {} | a graph needs shape
-      graph: {shape: line, linksLast: 1m} | needs the shape geometric
-      graph: {positions: walk.csv} | need each other
-      graph: {shape: line}~sites: [x1] | there is no site in the graph 'x1'
-      graph: {shape: line}~workload: {via: s1} | remove workload.via
-      graph: absent.csv | no such file
-      graph:~  shape: line~  links: [{between: [s1, s22]}] | test.yaml:6: graph.links[0].between: nothing declares the site 's22'
-      sites: [a, b]~graph: {links: [{between: [a, b]}, {between: [b, c]}]} | test.yaml:5: graph.links[1].between: nothing declares
-      graph:~  links:~  - {between: [a, b]}~  - {between: [b, a]} | test.yaml:7: graph.links[1]: the link between 'b' and 'a' appears twice
-      graph: {shape: line}~timeline:~- {at: 1s, cut: [s1, s3]} | test.yaml:6: timeline[0].cut: 's1' has no link to 's3'
-      graph: {shape: line}~timeline: [{at: 1s, delay: {from: s1, to: [s2, s3], by: 1s}}] | test.yaml:5: timeline[0].delay: 's3' has no link to 's1'
-      graph: {shape: random, neighbours: 0}~timeline: [{at: 1s, isolate: s1}] | test.yaml:5: timeline[0].isolate: 's1' has no link to another site
-      """)
+          graph: {} | a graph needs shape
+          graph: {shape: line, linksLast: 1m} | needs the shape geometric
+          graph: {positions: walk.csv} | need each other
+          graph: {shape: line}~sites: [x1] | there is no site in the graph 'x1'
+          graph: {shape: line}~workload: {via: s1} | remove workload.via
+          graph: absent.csv | no such file
+          graph:~  shape: line~  links: [{between: [s1, s22]}] | test.yaml:6: graph.links[0].between: nothing declares the site 's22'
+          sites: [a, b]~graph: {links: [{between: [a, b]}, {between: [b, c]}]} | test.yaml:5: graph.links[1].between: nothing declares
+          graph:~  links:~  - {between: [a, b]}~  - {between: [b, a]} | test.yaml:7: graph.links[1]: the link between 'b' and 'a' appears twice
+          graph: {shape: line}~timeline:~- {at: 1s, cut: [s1, s3]} | test.yaml:6: timeline[0].cut: 's1' has no link to 's3'
+          graph: {shape: line}~timeline: [{at: 1s, delay: {from: s1, to: [s2, s3], by: 1s}}] | test.yaml:5: timeline[0].delay: 's3' has no link to 's1'
+          graph: {shape: random, neighbours: 0}~timeline: [{at: 1s, isolate: s1}] | test.yaml:5: timeline[0].isolate: 's1' has no link to another site
+          """)
   void namesTheFaultOfAGraph(String lines, String message) {
     assertThatThrownBy(() -> run(lines.replace('~', '\n'))).hasMessageContaining(message);
   }

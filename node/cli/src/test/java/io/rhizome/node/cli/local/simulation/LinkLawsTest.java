@@ -217,23 +217,22 @@ class LinkLawsTest {
 
     String yaml() {
       return """
-          kind: mesh
-          duration: 20s
-          warmUp: 15s
-          retransmit: %s
-          %s
-          sites: %s
-          models: [{name: m, holders: [s0, s%d], service: 5ms, constant: true, answer: %d}]
-          workload: {trace: trace.csv, deadline: 15s}
-          timeline: %s
-          """
+      kind: mesh
+      duration: 20s
+      warmUp: 15s
+      retransmit: %s
+      %s
+      sites: %s
+      models: [{name: m, holders: [s0, s%d], service: 5ms, constant: true, answer: %d}]
+      workload: {trace: trace.csv, deadline: 15s}
+      timeline: %s
+      """
           .formatted(
               retransmit,
               graph ? "graph: {contacts: contacts.csv}" : "latencies: {rtt: 40ms}",
               sites.stream()
-                  .map(
-                      site ->
-                          "{name: %s, bandwidth: %dkbit}".formatted(site, siteKilobits.get(site)))
+                  .map(site ->
+                      "{name: %s, bandwidth: %dkbit}".formatted(site, siteKilobits.get(site)))
                   .toList(),
               sites.size() / 3 - 1,
               ANSWER_BYTES,
@@ -319,10 +318,9 @@ class LinkLawsTest {
         double siteBytes = 0;
         for (Crossing other :
             crossings.stream()
-                .filter(
-                    each ->
-                        each.from().equals(first.from())
-                            && each.within().fromMs() >= first.within().fromMs())
+                .filter(each ->
+                    each.from().equals(first.from())
+                        && each.within().fromMs() >= first.within().fromMs())
                 .sorted(Comparator.comparingDouble(each -> each.within().untilMs()))
                 .toList()) {
           double fromMs = first.within().fromMs();

@@ -236,13 +236,13 @@ class MeshRunTest {
     MeshResult result =
         run(
             """
-        duration: 30s
-        latencies: {file: rtt-*.csv, every: 10s, directed: true, jitter: 0}
-        tiers: {edge: {admission: false}}
-        sites: [a, {name: b, users: 0}]
-        models: [{name: m, holders: b, distribution: {file: times.csv}}]
-        timeline: [{at: 20s, delay: {from: b, by: 30ms}}]
-        """);
+            duration: 30s
+            latencies: {file: rtt-*.csv, every: 10s, directed: true, jitter: 0}
+            tiers: {edge: {admission: false}}
+            sites: [a, {name: b, users: 0}]
+            models: [{name: m, holders: b, distribution: {file: times.csv}}]
+            timeline: [{at: 20s, delay: {from: b, by: 30ms}}]
+            """);
 
     assertThat(result.requests())
         .filteredOn(between(1, 9))

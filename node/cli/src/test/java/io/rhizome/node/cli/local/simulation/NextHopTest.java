@@ -72,15 +72,15 @@ class NextHopTest {
     return Files.writeString(
             directory.resolve("ring.yaml"),
             """
-        kind: mesh
-        duration: 20s
-        warmUp: 10s
-        graph: {shape: ring, sites: 5}
-        latencies: {rtt: 10ms}
-        models: [{name: m, holders: s1}]
-        workload: {rate: 3, warmUp: 0s}
-        timeline: [{at: 10s, cut: [s1, s2]}]
-        """)
+            kind: mesh
+            duration: 20s
+            warmUp: 10s
+            graph: {shape: ring, sites: 5}
+            latencies: {rtt: 10ms}
+            models: [{name: m, holders: s1}]
+            workload: {rate: 3, warmUp: 0s}
+            timeline: [{at: 10s, cut: [s1, s2]}]
+            """)
         .toString();
   }
 
@@ -136,21 +136,21 @@ class NextHopTest {
         Files.writeString(
             directory.resolve("vector.py"),
             """
-        class NextHopRouter:
-            def __init__(self):
-                self.heard = {}
-            def far(self, via, to):
-                return self.heard.get(via.name, {}).get(to, 9)
-            def advertise(self, site):
-                known = {to for advert in self.heard.values() for to in advert}
-                return {to: 1 + min(self.far(n, to) for n in site.neighbours) for to in known} | {site.name: 0}
-            def on_advert(self, neighbour, advert):
-                self.heard[neighbour] = advert
-            def route(self, packet, site):
-                assert site.queued[packet.destination] > 0
-                if packet.age_ms > 0:
-                    return min(site.neighbours, key=lambda n: self.far(n, packet.destination))
-        """);
+            class NextHopRouter:
+                def __init__(self):
+                    self.heard = {}
+                def far(self, via, to):
+                    return self.heard.get(via.name, {}).get(to, 9)
+                def advertise(self, site):
+                    known = {to for advert in self.heard.values() for to in advert}
+                    return {to: 1 + min(self.far(n, to) for n in site.neighbours) for to in known} | {site.name: 0}
+                def on_advert(self, neighbour, advert):
+                    self.heard[neighbour] = advert
+                def route(self, packet, site):
+                    assert site.queued[packet.destination] > 0
+                    if packet.age_ms > 0:
+                        return min(site.neighbours, key=lambda n: self.far(n, packet.destination))
+            """);
 
     JsonNode run = runs(ring(), "--next-hop=" + router, "--set=timeline=[]", "--json").get(0);
 
@@ -203,26 +203,26 @@ class NextHopTest {
         Files.writeString(
             directory.resolve("thin.yaml"),
             """
-      kind: mesh
-      warmUp: 10s
-      graph: {links: [{between: [a, b], bandwidth: 1Mbit}]}
-      models: [{name: m, holders: b, request: 100KB}]
-      workload: {trace: four.csv}
-      """);
+            kind: mesh
+            warmUp: 10s
+            graph: {links: [{between: [a, b], bandwidth: 1Mbit}]}
+            models: [{name: m, holders: b, request: 100KB}]
+            workload: {trace: four.csv}
+            """);
     Path router =
         Files.writeString(
             directory.resolve("lifo.py"),
             """
-      class NextHopRouter:
-          def route(self, packet, site):
-              (link,) = site.neighbours
-              assert site.queued[link.name] > link.queued.get(link.name, 0)
-              assert packet.bytes < 100_000 or 0 <= site.time_ms < 301
-              return link
-          def next_packet(self, neighbour, packets, site):
-              assert site.queued == neighbour.queued == {neighbour.name: len(packets)}
-              return packets[-1]
-      """);
+            class NextHopRouter:
+                def route(self, packet, site):
+                    (link,) = site.neighbours
+                    assert site.queued[link.name] > link.queued.get(link.name, 0)
+                    assert packet.bytes < 100_000 or 0 <= site.time_ms < 301
+                    return link
+                def next_packet(self, neighbour, packets, site):
+                    assert site.queued == neighbour.queued == {neighbour.name: len(packets)}
+                    return packets[-1]
+            """);
 
     var unused = runs(scenario.toString(), "--next-hop=" + router, "--csv=" + directory, "--json");
 
@@ -238,15 +238,15 @@ class NextHopTest {
       delimiter = '|',
       textBlock =
           """
-    --next-hop | NextHopRouter | def on_acknowledge(self, *a): pass  | mine.py:3: on_acknowledge is no hook of a NextHopRouter, so nothing calls it; name it on_acknowledged
-    --next-hop | NextHopRouter | def advertize(self, site): pass     | name it advertise
-    --next-hop | NextHopRouter | def nextPacket(self, *a): pass      | name it next_packet
-    --next-hop | NextHopRouter | def ack(self, packet, site): pass   | name it acknowledge
-    --next-hop | NextHopRouter | def on_drop(self, packet): pass     | the hooks are route, next_packet,
-    --next-hop | NextHopRouter | pass~def on_advert(self, *a): pass  | mine.py:4: on_advert is outside the class
-    --next-hop | NextHopRouter | def next_packet(self, *a): return 7 | next_packet returned 7
-    --router   | Router        | def on_outcomes(self, o): pass      | mine.py:3: on_outcomes is no hook of a Router
-    """)
+          --next-hop | NextHopRouter | def on_acknowledge(self, *a): pass  | mine.py:3: on_acknowledge is no hook of a NextHopRouter, so nothing calls it; name it on_acknowledged
+          --next-hop | NextHopRouter | def advertize(self, site): pass     | name it advertise
+          --next-hop | NextHopRouter | def nextPacket(self, *a): pass      | name it next_packet
+          --next-hop | NextHopRouter | def ack(self, packet, site): pass   | name it acknowledge
+          --next-hop | NextHopRouter | def on_drop(self, packet): pass     | the hooks are route, next_packet,
+          --next-hop | NextHopRouter | pass~def on_advert(self, *a): pass  | mine.py:4: on_advert is outside the class
+          --next-hop | NextHopRouter | def next_packet(self, *a): return 7 | next_packet returned 7
+          --router   | Router        | def on_outcomes(self, o): pass      | mine.py:3: on_outcomes is no hook of a Router
+          """)
   void namesTheFaultOfAPythonHook(String option, String name, String method, String message)
       throws IOException {
     requirePython();

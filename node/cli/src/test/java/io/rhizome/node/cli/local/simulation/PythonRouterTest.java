@@ -93,11 +93,10 @@ class PythonRouterTest {
       await()
           .atMost(LIMIT)
           .pollDelay(Duration.ZERO)
-          .until(
-              () ->
-                  ProcessHandle.of(Long.parseLong(pid))
-                      .flatMap(left -> left.info().command())
-                      .isEmpty());
+          .until(() ->
+              ProcessHandle.of(Long.parseLong(pid))
+                  .flatMap(left -> left.info().command())
+                  .isEmpty());
     }
   }
 
@@ -161,31 +160,31 @@ class PythonRouterTest {
         write(
             "all.py",
             """
-        import pathlib
-        from rhizome_sim import Choice, Inquiry
+            import pathlib
+            from rhizome_sim import Choice, Inquiry
 
-        def note(event):
-            with open(pathlib.Path(__file__).with_name("events"), "a") as events:
-                print(event, file=events)
+            def note(event):
+                with open(pathlib.Path(__file__).with_name("events"), "a") as events:
+                    print(event, file=events)
 
-        class Router:
-            def inquire(self, request, nodes):
-                return Inquiry(["a-3"]) if request.decision == 0 else None
+            class Router:
+                def inquire(self, request, nodes):
+                    return Inquiry(["a-3"]) if request.decision == 0 else None
 
-            def route(self, request, nodes):
-                for node in nodes:
-                    if node.answered:
-                        note(f"answer of {node.name}")
-                return Choice("a-2") if request.retry else Choice("a-1", backup="a-2", probe=["a-4"])
+                def route(self, request, nodes):
+                    for node in nodes:
+                        if node.answered:
+                            note(f"answer of {node.name}")
+                    return Choice("a-2") if request.retry else Choice("a-1", backup="a-2", probe=["a-4"])
 
-            def on_load(self, report):
-                note(f"{report.model} load of {report.node}")
+                def on_load(self, report):
+                    note(f"{report.model} load of {report.node}")
 
-            def on_outcome(self, outcome):
-                if not outcome.request.retry:
-                    streamed = outcome.first_token_ms and outcome.first_token_ms < outcome.latency_ms / 2
-                    note(f"{outcome.request.model} at {outcome.node.name}, {streamed}")
-        """);
+                def on_outcome(self, outcome):
+                    if not outcome.request.retry:
+                        streamed = outcome.first_token_ms and outcome.first_token_ms < outcome.latency_ms / 2
+                        note(f"{outcome.request.model} at {outcome.node.name}, {streamed}")
+            """);
     String scenario =
         "{kind: mesh, warmUp: 10s, duration: 30s, sites: [{name: a, nodes: 4}], models: [m, {name: chat, engine: {}}],"
             + " workload: {rate: 15, zipf: 4, warmUp: 0s, via: a-1}}";

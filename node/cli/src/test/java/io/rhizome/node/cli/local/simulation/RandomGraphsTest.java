@@ -133,10 +133,9 @@ class RandomGraphsTest {
               abroad.stream().map("{name: %s, users: 0}"::formatted).toList(),
               timeline)
           + sites.stream()
-              .map(
-                  site ->
-                      "  ---\n  {kind: Site, name: %s, spec: {tier: edge, region: r, residencyZone: %s}}\n"
-                          .formatted(site, abroad.contains(site) ? "us" : "eu"))
+              .map(site ->
+                  "  ---\n  {kind: Site, name: %s, spec: {tier: edge, region: r, residencyZone: %s}}\n"
+                      .formatted(site, abroad.contains(site) ? "us" : "eu"))
               .collect(Collectors.joining());
     }
 

@@ -375,10 +375,9 @@ class JobEndpointsTest {
             .POST(
                 BodyPublishers.concat(
                     BodyPublishers.ofString(ITEM + ITEM),
-                    BodyPublishers.ofInputStream(
-                        () -> {
-                          throw new IllegalStateException("the client breaks");
-                        })))
+                    BodyPublishers.ofInputStream(() -> {
+                      throw new IllegalStateException("the client breaks");
+                    })))
             .build();
     assertThat(node.begin(broken)).failsWithin(Patience.LIMIT);
 

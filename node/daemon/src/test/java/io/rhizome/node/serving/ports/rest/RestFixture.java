@@ -292,10 +292,8 @@ final class RestFixture implements AutoCloseable {
                   routes ->
                       new ReportEndpoints(routes, () -> CompletableFuture.completedFuture(METRICS))
                           .add(),
-                  new ProblemService(
-                          site ->
-                              CompletableFuture.completedFuture(
-                                  ListProblemsResponse.getDefaultInstance()))
+                  new ProblemService(site ->
+                      CompletableFuture.completedFuture(ListProblemsResponse.getDefaultInstance()))
                       ::addRoutes,
                   new AlertService(
                           () ->
@@ -516,10 +514,9 @@ final class RestFixture implements AutoCloseable {
     @Override
     public List<Residency> resident() {
       return MODELS.stream()
-          .map(
-              model ->
-                  new Residency(
-                      model.manifest().name(), 3, model.id().toString(), Residency.State.READY))
+          .map(model ->
+              new Residency(
+                  model.manifest().name(), 3, model.id().toString(), Residency.State.READY))
           .toList();
     }
 

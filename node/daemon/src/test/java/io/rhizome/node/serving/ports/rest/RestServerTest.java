@@ -445,14 +445,13 @@ class RestServerTest {
       CompletableFuture<HttpResponse<byte[]>> answer = leaving.begin(INFER, GOOD);
       Runnable finish = leaving.executor.waiting.poll(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
       CompletableFuture<Void> drained =
-          CompletableFuture.runAsync(
-              () -> {
-                try {
-                  leaving.drain();
-                } catch (InterruptedException e) {
-                  throw new IllegalStateException(e);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            try {
+              leaving.drain();
+            } catch (InterruptedException e) {
+              throw new IllegalStateException(e);
+            }
+          });
       await()
           .alias("later requests to be sent elsewhere")
           .untilAsserted(() -> assertError(leaving.get("/v2"), 503, "draining"));

@@ -92,11 +92,10 @@ public final class DecisionsFeature implements Feature {
     driver = shutdown.add(runtime.rounds("decisions", new Rounds()));
     farNanos = nanos();
     decisions.setHeard(this::whenHeard);
-    decisions.onChange(
-        decision -> {
-          changed.add(decision);
-          requestStep();
-        });
+    decisions.onChange(decision -> {
+      changed.add(decision);
+      requestStep();
+    });
   }
 
   @Override
@@ -128,11 +127,10 @@ public final class DecisionsFeature implements Feature {
     }
     CompletableFuture<Void> answered =
         driver
-            .submit(
-                () -> {
-                  step();
-                  return true;
-                })
+            .submit(() -> {
+              step();
+              return true;
+            })
             .thenCompose(stepped -> heard)
             .exceptionally(tooManyWait -> null);
     return runtime.completeOnTimeout(answered, null, HEARING_LIMIT);
@@ -253,15 +251,14 @@ public final class DecisionsFeature implements Feature {
           driver
               .submit(() -> exchange.answer(caller, request))
               .thenCompose(answer -> decisions.saved().thenApply(done -> answer))
-              .whenComplete(
-                  (answer, failure) -> {
-                    if (failure == null) {
-                      observer.onNext(answer);
-                      observer.onCompleted();
-                    } else {
-                      observer.onError(Status.UNAVAILABLE.withCause(failure).asException());
-                    }
-                  });
+              .whenComplete((answer, failure) -> {
+                if (failure == null) {
+                  observer.onNext(answer);
+                  observer.onCompleted();
+                } else {
+                  observer.onError(Status.UNAVAILABLE.withCause(failure).asException());
+                }
+              });
     }
   }
 }

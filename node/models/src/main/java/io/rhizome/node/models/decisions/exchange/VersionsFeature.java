@@ -113,16 +113,14 @@ public final class VersionsFeature implements Feature {
     driver = shutdown.add(runtime.rounds("versions", new Rounds()));
     names.decideBy(versions, decisions::heard);
     models.setChangeListener(new NameUpdates());
-    placement.onRulesChange(
-        () -> {
-          driver.execute(copies::onPolicyChange);
-          requestStep();
-        });
-    decisions.onChange(
-        decision -> {
-          decisionsChanged.set(true);
-          requestStep();
-        });
+    placement.onRulesChange(() -> {
+      driver.execute(copies::onPolicyChange);
+      requestStep();
+    });
+    decisions.onChange(decision -> {
+      decisionsChanged.set(true);
+      requestStep();
+    });
   }
 
   @Override
@@ -197,12 +195,11 @@ public final class VersionsFeature implements Feature {
         models.isPinned(id) && !models.isOnlyPushed(id)
             ? models.load(old.model(), version, progress -> {})
             : models.place(old.model(), version, true, progress -> {});
-    return load.whenComplete(
-        (done, error) -> {
-          if (error != null) {
-            log.warn("cannot load version {} of {}: {}", version, old.model(), error.getMessage());
-          }
-        });
+    return load.whenComplete((done, error) -> {
+      if (error != null) {
+        log.warn("cannot load version {} of {}: {}", version, old.model(), error.getMessage());
+      }
+    });
   }
 
   @Override

@@ -52,9 +52,8 @@ public final class AlertFindings {
     for (AlertRule rule : policy.rulesFor(seen.problem())) {
       Long heldMillis = rule.hasThreshold() ? null : seen.heldMillis();
       rule.check(seen.problem())
-          .ifPresent(
-              fault ->
-                  add(rule, new Observation(fault, seen.source(), seen.seenMillis(), heldMillis)));
+          .ifPresent(fault ->
+              add(rule, new Observation(fault, seen.source(), seen.seenMillis(), heldMillis)));
     }
   }
 

@@ -26,11 +26,8 @@ public final class AlertOwners {
   public AlertOwners(ReportOwners reports) {
     this.reports = reports;
     Comparator<String> bySize =
-        Comparator.comparingInt(
-            region ->
-                reports.sitesIn(region).stream()
-                    .mapToInt(site -> reports.nodesAt(site).size())
-                    .sum());
+        Comparator.comparingInt(region ->
+            reports.sitesIn(region).stream().mapToInt(site -> reports.nodesAt(site).size()).sum());
     List<List<ReportingNode>> largest =
         reports.regions().stream()
             .sorted(bySize.reversed())
@@ -94,11 +91,10 @@ public final class AlertOwners {
    */
   public Stream<NodeId> otherHeirs(NodeId node) {
     return reports.node(node).stream()
-        .flatMap(
-            found ->
-                Stream.concat(
-                    Stream.of(reports.regionOf(found.site())),
-                    reports.regionsHelpedBy(found, 2 * OWNERS).stream()))
+        .flatMap(found ->
+            Stream.concat(
+                Stream.of(reports.regionOf(found.site())),
+                reports.regionsHelpedBy(found, 2 * OWNERS).stream()))
         .map(region -> AlertInfo.newBuilder().setRegion(region).build())
         .filter(alert -> heirs(alert).anyMatch(node::equals))
         .flatMap(this::heirs)

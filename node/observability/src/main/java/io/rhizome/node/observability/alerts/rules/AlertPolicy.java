@@ -139,11 +139,10 @@ public record AlertPolicy(
   /** Returns a silence that covers the alert now. */
   public Optional<SilenceInfo> silenceOf(AlertInfo alert, long nowMillis) {
     return silencesAt(nowMillis).stream()
-        .filter(
-            silence ->
-                silence.getAlert().contains("/")
-                    ? matches(silence.getAlert(), fullNameOf(alert))
-                    : matches(silence.getAlert(), alert.getRule(), alert.getProblem().getKind()))
+        .filter(silence ->
+            silence.getAlert().contains("/")
+                ? matches(silence.getAlert(), fullNameOf(alert))
+                : matches(silence.getAlert(), alert.getRule(), alert.getProblem().getKind()))
         .filter(silence -> matches(silence.getSubject(), alert.getProblem().getSubject()))
         .filter(silence -> matches(silence.getSite(), alert.getProblem().getSite()))
         .findFirst()

@@ -86,11 +86,10 @@ public final class AlertTracker {
     orphans = new OrphanedAlerts(self);
     saved.stream()
         .filter(tracked -> tracked.getAlert().getFiring())
-        .forEach(
-            tracked ->
-                alerts.put(
-                    idOf(tracked.getAlert()),
-                    tracked.toBuilder().setSeenMillis(nowMillis + RESTART_MILLIS)));
+        .forEach(tracked ->
+            alerts.put(
+                idOf(tracked.getAlert()),
+                tracked.toBuilder().setSeenMillis(nowMillis + RESTART_MILLIS)));
   }
 
   /** The identity of an alert, which is the same at all nodes. */

@@ -214,14 +214,13 @@ public final class DeliveryLog {
   /** The firing notices whose resolution no other node that is present owes. */
   public synchronized List<AlertDelivery> unattended(Predicate<NodeId> present) {
     Map<DeliveryKey, AlertDelivery> open = new LinkedHashMap<>(owed);
-    entries.forEach(
-        (key, last) -> {
-          if (!last.getResolved() && lacksSender(last, present)) {
-            open.putIfAbsent(key, last);
-          } else if (!last.getResolved() && !isOwn(last)) {
-            open.remove(key);
-          }
-        });
+    entries.forEach((key, last) -> {
+      if (!last.getResolved() && lacksSender(last, present)) {
+        open.putIfAbsent(key, last);
+      } else if (!last.getResolved() && !isOwn(last)) {
+        open.remove(key);
+      }
+    });
     return open.values().stream().filter(AlertDelivery::hasAlert).toList();
   }
 

@@ -111,10 +111,9 @@ public final class DriftDetector {
       if (CameraFeatures.includes(feature.getName())) {
         state.getReferenceBuilderList().stream()
             .filter(known -> known.getNumbersCount() < FeatureSums.MAX_NUMBERS)
-            .filter(
-                known ->
-                    known.getNumbersList().stream()
-                        .noneMatch(one -> one.getName().equals(feature.getName())))
+            .filter(known ->
+                known.getNumbersList().stream()
+                    .noneMatch(one -> one.getName().equals(feature.getName())))
             .findFirst()
             .ifPresent(known -> known.addNumbers(feature));
       }
@@ -128,9 +127,8 @@ public final class DriftDetector {
     Set<String> listed = new HashSet<>();
     return WINDOW_BLOCKS.stream()
         .filter(blocks -> blocks <= recent.size())
-        .flatMap(
-            blocks ->
-                reference.score(recent.subList(recent.size() - blocks, recent.size())).stream())
+        .flatMap(blocks ->
+            reference.score(recent.subList(recent.size() - blocks, recent.size())).stream())
         .sorted(Comparator.comparingDouble(FeatureScore::getScore).reversed())
         .filter(feature -> listed.add(feature.getName()))
         .limit(FEATURES_SHOWN)

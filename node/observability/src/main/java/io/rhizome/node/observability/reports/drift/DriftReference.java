@@ -50,10 +50,9 @@ final class DriftReference {
     FeatureSums recent = FeatureSums.of(window);
     List<Reading> readings =
         readings(recent).stream()
-            .filter(
-                reading ->
-                    Math.min(reading.of().apply(whole).count(), reading.of().apply(recent).count())
-                        >= MIN_VALUES)
+            .filter(reading ->
+                Math.min(reading.of().apply(whole).count(), reading.of().apply(recent).count())
+                    >= MIN_VALUES)
             .toList();
     double[] dispersions = readings.stream().mapToDouble(this::dispersion).toArray();
     // Eight blocks measure one feature's dispersion roughly, and the mean of all features well.

@@ -64,13 +64,12 @@ public final class FeatureSums {
       LabelCounts.Builder sum = countsOf(feature.getName());
       feature
           .getCountsMap()
-          .forEach(
-              (bucket, hits) ->
-                  count(
-                      sum,
-                      Math.floorMod(bucket, BUCKETS),
-                      hits,
-                      feature.getExamplesOrDefault(bucket, "")));
+          .forEach((bucket, hits) ->
+              count(
+                  sum,
+                  Math.floorMod(bucket, BUCKETS),
+                  hits,
+                  feature.getExamplesOrDefault(bucket, "")));
     }
     return this;
   }

@@ -49,15 +49,13 @@ public final class SiteDrift {
     for (Report report : reports) {
       report
           .getDriftSamplesList()
-          .forEach(
-              samples ->
-                  bySubject
-                      .computeIfAbsent(samples.getSubject(), first -> new ArrayList<>())
-                      .add(samples));
+          .forEach(samples ->
+              bySubject
+                  .computeIfAbsent(samples.getSubject(), first -> new ArrayList<>())
+                  .add(samples));
     }
-    bySubject.forEach(
-        (subject, ofNodes) ->
-            add(subject, ofNodes, (reports.get(0).getMinute() + 1) * Minutes.MILLIS, nowMillis));
+    bySubject.forEach((subject, ofNodes) ->
+        add(subject, ofNodes, (reports.get(0).getMinute() + 1) * Minutes.MILLIS, nowMillis));
   }
 
   private void add(
@@ -91,11 +89,10 @@ public final class SiteDrift {
       states()
           .min(Comparator.comparingLong(DetectorState::getUpdatedMillis))
           .filter(oldest -> oldest.getUpdatedMillis() < unusedSinceMillis)
-          .ifPresent(
-              oldest -> {
-                detectors.remove(oldest.getSubject());
-                changed.add(oldest.getSubject());
-              });
+          .ifPresent(oldest -> {
+            detectors.remove(oldest.getSubject());
+            changed.add(oldest.getSubject());
+          });
     }
     return detectors.size() < MAX_SUBJECTS;
   }
@@ -114,32 +111,28 @@ public final class SiteDrift {
     references.values().removeIf(List::isEmpty);
     if (references.isEmpty()) {
       detectors.keySet().stream()
-          .filter(
-              known ->
-                  known.getModel().equals(change.getModel())
-                      && (change.getVersion() == 0 || known.getVersion() == change.getVersion()))
+          .filter(known ->
+              known.getModel().equals(change.getModel())
+                  && (change.getVersion() == 0 || known.getVersion() == change.getVersion()))
           .forEach(known -> references.put(known, List.of()));
     }
-    references.forEach(
-        (subject, blocks) -> {
-          // A command wins even if the clock of its node is behind that of the previous command's.
-          long setMillis =
-              Math.max(
-                  timeMillis, state(subject).map(known -> known.getSetMillis() + 1).orElse(0L));
-          DetectorState.Builder state =
-              DetectorState.newBuilder()
-                  .setSubject(subject)
-                  .setSetMillis(setMillis)
-                  .setUpdatedMillis(setMillis)
-                  .setRestricted(restricted);
-          blocks.forEach(
-              block ->
-                  state
-                      .addReference(new FeatureSums().add(block).toSummary())
-                      .setFromFile(true)
-                      .setLearnedMillis(setMillis));
-          adopt(state.build(), timeMillis);
-        });
+    references.forEach((subject, blocks) -> {
+      // A command wins even if the clock of its node is behind that of the previous command's.
+      long setMillis =
+          Math.max(timeMillis, state(subject).map(known -> known.getSetMillis() + 1).orElse(0L));
+      DetectorState.Builder state =
+          DetectorState.newBuilder()
+              .setSubject(subject)
+              .setSetMillis(setMillis)
+              .setUpdatedMillis(setMillis)
+              .setRestricted(restricted);
+      blocks.forEach(block ->
+          state
+              .addReference(new FeatureSums().add(block).toSummary())
+              .setFromFile(true)
+              .setLearnedMillis(setMillis));
+      adopt(state.build(), timeMillis);
+    });
     return List.copyOf(references.keySet());
   }
 
@@ -161,9 +154,8 @@ public final class SiteDrift {
   public DetectorStates stamps() {
     DetectorStates.Builder stamps = DetectorStates.newBuilder();
     states()
-        .forEach(
-            state ->
-                stamps.addStates(state.toBuilder().clearReference().clearRecent().clearPending()));
+        .forEach(state ->
+            stamps.addStates(state.toBuilder().clearReference().clearRecent().clearPending()));
     return stamps.build();
   }
 
@@ -204,20 +196,16 @@ public final class SiteDrift {
         .sorted(Comparator.comparingLong(state -> lastUseMillis(state, nowMillis)))
         .forEach(state -> lastUsed.put(state.getSubject().getModel(), state));
     List<DriftStatus> statuses = new ArrayList<>();
-    detectors.forEach(
-        (subject, detector) -> {
-          DriftStatus.Builder status =
-              detector
-                  .status(nowMillis)
-                  .setSite(site)
-                  .setWithheld(detector.state().getRestricted());
-          DetectorState current = Objects.requireNonNull(lastUsed.get(subject.getModel()));
-          boolean replaced =
-              subject.getVersion() != current.getSubject().getVersion()
-                  && lastUseMillis(current, nowMillis) - lastUseMillis(detector.state(), nowMillis)
-                      > REPLACED_MILLIS;
-          statuses.add((replaced ? status.setState("idle") : status).build());
-        });
+    detectors.forEach((subject, detector) -> {
+      DriftStatus.Builder status =
+          detector.status(nowMillis).setSite(site).setWithheld(detector.state().getRestricted());
+      DetectorState current = Objects.requireNonNull(lastUsed.get(subject.getModel()));
+      boolean replaced =
+          subject.getVersion() != current.getSubject().getVersion()
+              && lastUseMillis(current, nowMillis) - lastUseMillis(detector.state(), nowMillis)
+                  > REPLACED_MILLIS;
+      statuses.add((replaced ? status.setState("idle") : status).build());
+    });
     return statuses;
   }
 }

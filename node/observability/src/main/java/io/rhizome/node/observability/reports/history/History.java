@@ -221,13 +221,11 @@ public final class History {
   public FeedPage.Builder page(
       FeedSource source, long cursor, @Nullable HourDigests held, int maxPageBytes) {
     List<Position> due = new ArrayList<>();
-    hours.forEach(
-        (hour, index) -> {
-          if (index.newestSequence() > cursor
-              && (held == null || lacks(held, hour, index, source))) {
-            index.positions(source).filter(each -> each.sequence() > cursor).forEach(due::add);
-          }
-        });
+    hours.forEach((hour, index) -> {
+      if (index.newestSequence() > cursor && (held == null || lacks(held, hour, index, source))) {
+        index.positions(source).filter(each -> each.sequence() > cursor).forEach(due::add);
+      }
+    });
     due.sort(Comparator.comparingLong(Position::sequence));
     FeedPage.Builder page = FeedPage.newBuilder().setCursor(sequence);
     int bytes = 0;

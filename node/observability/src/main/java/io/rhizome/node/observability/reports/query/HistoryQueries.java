@@ -43,9 +43,8 @@ public record HistoryQueries(
         query.getSitesList().stream()
             .distinct()
             .filter(owners.sites()::contains)
-            .map(
-                site ->
-                    new SiteGaps(site, owners, firstMinute.apply(site), history.horizonMinute()))
+            .map(site ->
+                new SiteGaps(site, owners, firstMinute.apply(site), history.horizonMinute()))
             .toList();
     long steps = (end - start + step - 1) / step;
     int series = query.getBySite() ? sites.size() : 1;

@@ -86,9 +86,8 @@ public record ReportReader(
             : sites.stream()
                 .map(owners::regionOf)
                 .distinct()
-                .map(
-                    region ->
-                        ask(nearestFirst(owners.keepersOf(region)), part, owners.sitesIn(region)));
+                .map(region ->
+                    ask(nearestFirst(owners.keepersOf(region)), part, owners.sitesIn(region)));
     return all(parts.toList())
         .thenApplyAsync(answers -> merge(query, span, part.getMaxRows(), answers), merging);
   }
@@ -182,11 +181,10 @@ public record ReportReader(
     CompletableFuture<Optional<T>> first =
         call.apply(node.id()).handle((answer, failure) -> Optional.ofNullable(answer));
     CompletableFuture<?> turn = isMetered(node) ? first : holders.whenDoneOrSlow(first);
-    return turn.thenCompose(
-        over ->
-            first.getNow(Optional.empty()).isPresent()
-                ? first
-                : either(first, firstAnswer(nodes.subList(1, nodes.size()), call)));
+    return turn.thenCompose(over ->
+        first.getNow(Optional.empty()).isPresent()
+            ? first
+            : either(first, firstAnswer(nodes.subList(1, nodes.size()), call)));
   }
 
   private static <T> CompletableFuture<Optional<T>> either(
@@ -215,16 +213,15 @@ public record ReportReader(
       part.getReportsList()
           .forEach(report -> steps.computeIfAbsent(report, first -> new ArrayList<>()).add(report));
     }
-    steps.forEach(
-        (first, reports) -> {
-          String site = query.getBySite() ? first.getSite() : query.getSite();
-          Report.Builder step = sum(reports, site, maxRows, query, query.getBySite());
-          if (step.getNodeMinutes() > 0) {
-            answer.addReports(
-                ReportSum.withQuantiles(
-                    step.setMinute(first.getMinute()).setMinutes(first.getMinutes())));
-          }
-        });
+    steps.forEach((first, reports) -> {
+      String site = query.getBySite() ? first.getSite() : query.getSite();
+      Report.Builder step = sum(reports, site, maxRows, query, query.getBySite());
+      if (step.getNodeMinutes() > 0) {
+        answer.addReports(
+            ReportSum.withQuantiles(
+                step.setMinute(first.getMinute()).setMinutes(first.getMinutes())));
+      }
+    });
     List<Report> totals = parts.stream().map(ReportAnswer::getTotal).toList();
     Report.Builder total =
         sum(totals, query.getSite(), ReportSum.MAX_ROWS, query, false)

@@ -60,11 +60,9 @@ final class FeedPlan {
       nodes.stream()
           .limit(FORMER_OWNERS)
           .filter(node -> !node.equals(self))
-          .forEach(
-              node ->
-                  plan.put(
-                      new Key(node, site),
-                      siteOwners.contains(node) ? Role.CO_OWNER : Role.HANDOVER));
+          .forEach(node ->
+              plan.put(
+                  new Key(node, site), siteOwners.contains(node) ? Role.CO_OWNER : Role.HANDOVER));
     }
     List<String> helped = owners.regionsHelpedBy(self, FORMER_OWNERS);
     for (String region : owners.regions()) {

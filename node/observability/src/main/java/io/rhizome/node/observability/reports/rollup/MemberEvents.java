@@ -161,9 +161,8 @@ public final class MemberEvents {
   private SortedSet<String> lostSites(String ownSite, long nowMillis, ReportOwners owners) {
     List<String> sites =
         away.values().stream()
-            .filter(
-                change ->
-                    change.turn() == Turn.DIED && nowMillis - change.timeMillis() < RECENT_MILLIS)
+            .filter(change ->
+                change.turn() == Turn.DIED && nowMillis - change.timeMillis() < RECENT_MILLIS)
             .map(change -> change.node().site())
             .filter(site -> !site.equals(ownSite))
             .toList();

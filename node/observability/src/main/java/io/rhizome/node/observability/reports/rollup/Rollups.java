@@ -147,11 +147,10 @@ public final class Rollups {
     boolean changed = !next.equals(plan);
     plan = next;
     feeds.keySet().retainAll(plan.keySet());
-    plan.forEach(
-        (key, role) ->
-            feeds
-                .computeIfAbsent(key, PulledFeed::new)
-                .plan(role, owners.isMetered(self.site(), key.peer().site()), changed));
+    plan.forEach((key, role) ->
+        feeds
+            .computeIfAbsent(key, PulledFeed::new)
+            .plan(role, owners.isMetered(self.site(), key.peer().site()), changed));
   }
 
   private List<Pull> beginPulls(long nowMillis) {

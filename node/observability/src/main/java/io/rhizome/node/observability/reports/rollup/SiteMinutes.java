@@ -55,13 +55,12 @@ final class SiteMinutes {
     }
     Set<Long> nodes = new LinkedHashSet<>(stored.getNodesList());
     ReportSum sum = new ReportSum().add(stored.getReport());
-    reports.forEach(
-        (node, report) -> {
-          if (report.getSite().equals(site) && nodes.add(node)) {
-            sum.add(report);
-            onNew.accept(report);
-          }
-        });
+    reports.forEach((node, report) -> {
+      if (report.getSite().equals(site) && nodes.add(node)) {
+        sum.add(report);
+        onNew.accept(report);
+      }
+    });
     if (nodes.size() == stored.getNodesCount()) {
       return Optional.empty();
     }

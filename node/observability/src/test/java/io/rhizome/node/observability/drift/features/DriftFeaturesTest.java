@@ -67,10 +67,9 @@ final class DriftFeaturesTest {
   @Test
   void namesTheOneColumnOfAHundredThatMoved() throws Exception {
     assertThat(
-            moved(
-                (changed, sums) ->
-                    addOutput(
-                        "x", 100, i -> random.nextGaussian() + (changed && i == 37 ? 1 : 0), sums)))
+            moved((changed, sums) ->
+                addOutput(
+                    "x", 100, i -> random.nextGaussian() + (changed && i == 37 ? 1 : 0), sums)))
         .isEqualTo("x[37]");
   }
 
@@ -78,26 +77,24 @@ final class DriftFeaturesTest {
   void findsEmbeddingsThatPointElsewhere() throws Exception {
     double[] topic = random.doubles(384, -1, 1).toArray();
     assertThat(
-            moved(
-                (changed, sums) ->
-                    addOutput(
-                        "embedding",
-                        384,
-                        i -> random.nextGaussian() + (changed && i % 4 == 0 ? -topic[i] : topic[i]),
-                        sums)))
+            moved((changed, sums) ->
+                addOutput(
+                    "embedding",
+                    384,
+                    i -> random.nextGaussian() + (changed && i % 4 == 0 ? -topic[i] : topic[i]),
+                    sums)))
         .startsWith("embedding direction");
   }
 
   @Test
   void findsValuesThatAreNoNumbers() throws Exception {
     assertThat(
-            moved(
-                (changed, sums) ->
-                    addOutput(
-                        "x",
-                        1,
-                        i -> changed && random.nextBoolean() ? Double.NaN : random.nextGaussian(),
-                        sums)))
+            moved((changed, sums) ->
+                addOutput(
+                    "x",
+                    1,
+                    i -> changed && random.nextBoolean() ? Double.NaN : random.nextGaussian(),
+                    sums)))
         .isEqualTo("x not finite");
   }
 
@@ -106,13 +103,12 @@ final class DriftFeaturesTest {
     String chat =
         "{\"messages\": [{\"content\": \"be brief\"}, {\"content\": [{\"type\": \"text\", \"text\": \"%s\"}]}]}";
     assertThat(
-            moved(
-                (changed, sums) ->
-                    EngineFeatures.addRequest(
-                        chat.formatted(
-                                words("the", "my", "where", "is", changed ? "refunds" : "invoice"))
-                            .getBytes(UTF_8),
-                        sums)))
+            moved((changed, sums) ->
+                EngineFeatures.addRequest(
+                    chat.formatted(
+                            words("the", "my", "where", "is", changed ? "refunds" : "invoice"))
+                        .getBytes(UTF_8),
+                    sums)))
         .startsWith("text_input vocabulary");
   }
 

@@ -49,11 +49,10 @@ public final class EpochExchangeService
     now.voters().forEach(voter -> answer.addVoters(ByteString.copyFrom(voter.bytes())));
     if (request.getWithPolicy()) {
       NodeId caller = CallingPeer.KEY.get();
-      blocking.execute(
-          () ->
-              send(
-                  answer.setPolicy(ByteString.copyFrom(PolicyCodec.encode(policy.apply(caller)))),
-                  observer));
+      blocking.execute(() ->
+          send(
+              answer.setPolicy(ByteString.copyFrom(PolicyCodec.encode(policy.apply(caller)))),
+              observer));
     } else {
       send(answer, observer);
     }

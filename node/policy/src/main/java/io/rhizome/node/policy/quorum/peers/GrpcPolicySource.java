@@ -127,12 +127,9 @@ public final class GrpcPolicySource implements PolicySource {
         PeerCalls.standing()
             .withExecutor(threads)
             .withMaxInboundMessageSize(PolicyLimits.MAX_IMAGE_BYTES);
-    Context.ROOT.run(
-        () ->
-            ClientCalls.asyncServerStreamingCall(
-                channel.newCall(PolicyFeedServiceGrpc.getFollowMethod(), options),
-                request,
-                receiver));
+    Context.ROOT.run(() ->
+        ClientCalls.asyncServerStreamingCall(
+            channel.newCall(PolicyFeedServiceGrpc.getFollowMethod(), options), request, receiver));
     return receiver::cancel;
   }
 

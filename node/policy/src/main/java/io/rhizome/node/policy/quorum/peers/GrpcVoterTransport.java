@@ -97,15 +97,14 @@ public final class GrpcVoterTransport implements VoterTransport {
                 RaftServiceGrpc.getInviteMethod(),
                 request.build(),
                 PeerCalls.within(INVITE_TIMEOUT))
-            .whenComplete(
-                (response, error) -> {
-                  if (error instanceof StatusRuntimeException) {
-                    log.warn(
-                        "node {} did not accept the voter invitation: {}",
-                        node.shortName(),
-                        error.getMessage());
-                  }
-                });
+            .whenComplete((response, error) -> {
+              if (error instanceof StatusRuntimeException) {
+                log.warn(
+                    "node {} did not accept the voter invitation: {}",
+                    node.shortName(),
+                    error.getMessage());
+              }
+            });
   }
 
   @Override

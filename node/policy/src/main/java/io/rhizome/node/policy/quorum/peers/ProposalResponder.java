@@ -43,14 +43,13 @@ public final class ProposalResponder {
     var unused =
         store
             .propose(proposal)
-            .whenComplete(
-                (version, failure) -> {
-                  if (failure != null) {
-                    observer.onError(PolicyErrors.toStatus(failure));
-                  } else {
-                    observer.onNext(ProposeResponse.newBuilder().setVersion(version).build());
-                    observer.onCompleted();
-                  }
-                });
+            .whenComplete((version, failure) -> {
+              if (failure != null) {
+                observer.onError(PolicyErrors.toStatus(failure));
+              } else {
+                observer.onNext(ProposeResponse.newBuilder().setVersion(version).build());
+                observer.onCompleted();
+              }
+            });
   }
 }

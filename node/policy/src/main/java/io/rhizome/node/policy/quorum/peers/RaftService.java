@@ -37,21 +37,18 @@ public final class RaftService extends RaftServiceGrpc.RaftServiceImplBase {
     var unused =
         transport
             .received(CallingPeer.KEY.get(), request.getSubject(), request.getBody().toByteArray())
-            .whenComplete(
-                (body, failure) -> {
-                  if (failure != null) {
-                    observer.onError(
-                        Status.UNAVAILABLE
-                            .withDescription(failure.getMessage())
-                            .asRuntimeException());
-                  } else {
-                    observer.onNext(
-                        RaftResponse.newBuilder()
-                            .setBody(UnsafeByteOperations.unsafeWrap(body))
-                            .build());
-                    observer.onCompleted();
-                  }
-                });
+            .whenComplete((body, failure) -> {
+              if (failure != null) {
+                observer.onError(
+                    Status.UNAVAILABLE.withDescription(failure.getMessage()).asRuntimeException());
+              } else {
+                observer.onNext(
+                    RaftResponse.newBuilder()
+                        .setBody(UnsafeByteOperations.unsafeWrap(body))
+                        .build());
+                observer.onCompleted();
+              }
+            });
   }
 
   @Override

@@ -52,13 +52,12 @@ public final class DurableAppendGuard implements RaftInterceptor {
     log.checkRoom();
     log.replacingAfter(request.prevLogIndex());
     return next.apply(request)
-        .thenApply(
-            response -> {
-              if (response.succeeded()) {
-                log.through(last(request));
-              }
-              return response;
-            });
+        .thenApply(response -> {
+          if (response.succeeded()) {
+            log.through(last(request));
+          }
+          return response;
+        });
   }
 
   private static long last(AppendRequest request) {

@@ -28,13 +28,12 @@ public final class LogTruncationGuard implements RaftInterceptor {
       return CompletableFuture.completedFuture(already(request.term(), known));
     }
     return next.apply(request)
-        .thenApply(
-            response -> {
-              if (response.succeeded() && !request.entries().isEmpty()) {
-                acknowledged(request.term(), response.lastLogIndex());
-              }
-              return response;
-            });
+        .thenApply(response -> {
+          if (response.succeeded() && !request.entries().isEmpty()) {
+            acknowledged(request.term(), response.lastLogIndex());
+          }
+          return response;
+        });
   }
 
   private synchronized long known(long inTerm) {

@@ -67,16 +67,15 @@ public final class StaleEntryGuard implements RaftInterceptor {
         AppendRequest request, Next<AppendRequest, AppendResponse> next) {
       CompletableFuture<AppendResponse> response = new CompletableFuture<>();
       raft.getThreadContext()
-          .execute(
-              () -> {
-                written = Math.max(written, raft.getLogWriter().getLastIndex());
-                boolean mayReplace = request.prevLogIndex() < written;
-                written = Math.max(written, request.prevLogIndex() + request.entries().size());
-                var unused = next.apply(request).whenComplete((r, e) -> pass(r, e, response));
-                if (mayReplace) {
-                  raft.getThreadContext().execute(this::resetReaders);
-                }
-              });
+          .execute(() -> {
+            written = Math.max(written, raft.getLogWriter().getLastIndex());
+            boolean mayReplace = request.prevLogIndex() < written;
+            written = Math.max(written, request.prevLogIndex() + request.entries().size());
+            var unused = next.apply(request).whenComplete((r, e) -> pass(r, e, response));
+            if (mayReplace) {
+              raft.getThreadContext().execute(this::resetReaders);
+            }
+          });
       return response;
     }
 

@@ -52,11 +52,10 @@ final class RevocationExchange {
                 .setBuckets(buckets)
                 .setDigest(own.index().digest(buckets))
                 .build())
-        .thenCompose(
-            answer -> {
-              own.learnEpoch(answer.getEpoch());
-              return swapInParts(buckets & own.index().differing(answer.getDigestsList()));
-            });
+        .thenCompose(answer -> {
+          own.learnEpoch(answer.getEpoch());
+          return swapInParts(buckets & own.index().differing(answer.getDigestsList()));
+        });
   }
 
   /** Halves the buckets until their fingerprints fit into a call over a thin link. */
@@ -87,16 +86,15 @@ final class RevocationExchange {
                 .addAllOrigins(given)
                 .setEpoch(own.epoch())
                 .build())
-        .thenCompose(
-            answer -> {
-              own.merge(answer.getOriginsList());
-              answer
-                  .getOriginsList()
-                  .forEach(origin -> passed.addAll(RevocationIndex.fingerprintsOf(origin)));
-              Set<Long> wanted = new HashSet<>(answer.getWantedList());
-              wanted.removeAll(passed);
-              List<ByteString> next = own.page(wanted::contains).origins();
-              return swap(next.isEmpty() && !answer.getMore() ? 0 : buckets, next, swaps + 1);
-            });
+        .thenCompose(answer -> {
+          own.merge(answer.getOriginsList());
+          answer
+              .getOriginsList()
+              .forEach(origin -> passed.addAll(RevocationIndex.fingerprintsOf(origin)));
+          Set<Long> wanted = new HashSet<>(answer.getWantedList());
+          wanted.removeAll(passed);
+          List<ByteString> next = own.page(wanted::contains).origins();
+          return swap(next.isEmpty() && !answer.getMore() ? 0 : buckets, next, swaps + 1);
+        });
   }
 }

@@ -240,9 +240,8 @@ final class FarNodesFeedTest {
     mesh.put(KEY, "{}");
 
     await()
-        .until(
-            () ->
-                !enrolled.isNode(voter) && !saved().list("Node").containsKey(keyOf(fleet.ship(2))));
+        .until(() ->
+            !enrolled.isNode(voter) && !saved().list("Node").containsKey(keyOf(fleet.ship(2))));
     assertThat(saved().resources()).containsKey(KEY);
   }
 
@@ -349,12 +348,11 @@ final class FarNodesFeedTest {
     List<Change> changes =
         whole.snapshot().list("Node").values().stream()
             .filter(node -> node.version() > mesh.store.snapshot().version())
-            .map(
-                node ->
-                    Change.put(
-                        node.key(),
-                        limited.replace("ship-5", SitePatterns.siteIn(node.body())),
-                        node.version()))
+            .map(node ->
+                Change.put(
+                    node.key(),
+                    limited.replace("ship-5", SitePatterns.siteIn(node.body())),
+                    node.version()))
             .toList();
     PolicyMachine machine = new PolicyMachine(whole);
     for (List<Change> part : ExcerptIndex.splitEnrollments(changes)) {

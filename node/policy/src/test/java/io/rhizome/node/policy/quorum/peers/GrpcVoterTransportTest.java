@@ -39,11 +39,10 @@ final class GrpcVoterTransportTest {
       NodeId ship = nodes.id(2);
       GrpcVoterTransport transport = new GrpcVoterTransport(channels, node -> !node.equals(ship));
       List<NodeId> heard = new ArrayList<>();
-      transport.serve(
-          (from, subject, body) -> {
-            heard.add(from);
-            return completedFuture(body);
-          });
+      transport.serve((from, subject, body) -> {
+        heard.add(from);
+        return completedFuture(body);
+      });
 
       assertThat(transport.received(nodes.id(1), "append", new byte[0])).isCompleted();
       assertThatThrownBy(

@@ -138,10 +138,9 @@ final class LeafFeedTest {
             new Random(2));
     leaf.onVoters(List.of(VOTER));
     await()
-        .until(
-            () ->
-                FollowerPolicyStore.savedImage(disk).snapshot().version() == 1
-                    && leaf.snapshot().version() == 1);
+        .until(() ->
+            FollowerPolicyStore.savedImage(disk).snapshot().version() == 1
+                && leaf.snapshot().version() == 1);
   }
 
   @AfterEach
@@ -226,7 +225,8 @@ final class LeafFeedTest {
     for (int number = 2; number < 5_002; number++) {
       String entry =
           """
-    {"key":"%s","labels":{"region":"sea","site":"ship-%04d"},"name":"node-%04d"}"""
+          {"key":"%s","labels":{"region":"sea","site":"ship-%04d"},"name":"node-%04d"}\
+          """
               .formatted("k".repeat(124), number * 2 / 5, number);
       commit(
           fleet,

@@ -166,10 +166,9 @@ class PolicyFeedServiceTest {
     await().until(() -> followers.stream().allMatch(f -> f.snapshot().version() == 20));
     await().until(() -> seen.stream().allMatch(versions -> versions.contains(20L)));
     assertThat(seen)
-        .allSatisfy(
-            versions ->
-                assertThat(versions)
-                    .containsExactlyElementsOf(LongStream.rangeClosed(1, 20).boxed().toList()));
+        .allSatisfy(versions ->
+            assertThat(versions)
+                .containsExactlyElementsOf(LongStream.rangeClosed(1, 20).boxed().toList()));
   }
 
   @Test
@@ -233,10 +232,9 @@ class PolicyFeedServiceTest {
     long confirmedNanos = System.nanoTime() - follower.status().ageNanos();
 
     await()
-        .until(
-            () ->
-                System.nanoTime() - follower.status().ageNanos() - confirmedNanos
-                    > TimeUnit.MILLISECONDS.toNanos(500));
+        .until(() ->
+            System.nanoTime() - follower.status().ageNanos() - confirmedNanos
+                > TimeUnit.MILLISECONDS.toNanos(500));
   }
 
   @Test

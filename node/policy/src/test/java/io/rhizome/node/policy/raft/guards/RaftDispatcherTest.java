@@ -20,22 +20,20 @@ class RaftDispatcherTest {
 
   private final List<String> calls = new ArrayList<>();
   private final RaftDispatcher dispatcher =
-      new RaftDispatcher(
-          (to, subject, request) -> {
-            calls.add("wire " + subject);
-            return CompletableFuture.completedFuture(RecordedProtocol.success(APPEND));
-          });
+      new RaftDispatcher((to, subject, request) -> {
+        calls.add("wire " + subject);
+        return CompletableFuture.completedFuture(RecordedProtocol.success(APPEND));
+      });
   private final RaftServerProtocol protocol = dispatcher.protocol();
 
   @BeforeEach
   void installTwoInterceptors() {
     install("first");
     install("second");
-    protocol.registerAppendHandler(
-        request -> {
-          calls.add("handler");
-          return CompletableFuture.completedFuture(RecordedProtocol.success(request));
-        });
+    protocol.registerAppendHandler(request -> {
+      calls.add("handler");
+      return CompletableFuture.completedFuture(RecordedProtocol.success(request));
+    });
   }
 
   private void install(String name) {

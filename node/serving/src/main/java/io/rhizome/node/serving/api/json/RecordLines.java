@@ -79,11 +79,10 @@ public final class RecordLines {
     this.parameters = parameters;
     model
         .getInputsList()
-        .forEach(
-            input ->
-                isText.put(
-                    TableSchema.looseName(input.getName()),
-                    input.getDatatype().equals(Datatype.BYTES.name())));
+        .forEach(input ->
+            isText.put(
+                TableSchema.looseName(input.getName()),
+                input.getDatatype().equals(Datatype.BYTES.name())));
     TableFields table = TableFields.of(parameters);
     if (table != null) {
       table.columns().keySet().forEach(name -> isText.put(TableSchema.looseName(name), false));

@@ -61,11 +61,10 @@ public record TableFields(Map<String, Integer> columns, Set<String> words, Set<S
     parameters.put(MetadataNames.CLASSES, JSON.writeValueAsString(schema.classes()));
     parameters
         .values()
-        .removeIf(
-            json ->
-                json.equals("[]")
-                    || json.isEmpty()
-                    || json.getBytes(StandardCharsets.UTF_8).length > MAX_PARAMETER_BYTES);
+        .removeIf(json ->
+            json.equals("[]")
+                || json.isEmpty()
+                || json.getBytes(StandardCharsets.UTF_8).length > MAX_PARAMETER_BYTES);
     return parameters;
   }
 

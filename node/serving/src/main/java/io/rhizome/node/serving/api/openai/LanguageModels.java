@@ -124,15 +124,14 @@ public final class LanguageModels {
   private CompletableFuture<List<ModelEntry>> listKnown(Caller caller) {
     CompletableFuture<Map<String, EngineModelInfo>> details = engineDetails.fetch();
     return usable(caller, this::isUsable)
-        .thenCompose(
-            usable -> {
-              List<CompletableFuture<ModelEntry>> entries =
-                  usable.entrySet().stream()
-                      .map(each -> entry(caller, each.getKey(), each.getValue(), details))
-                      .toList();
-              return CompletableFuture.allOf(entries.toArray(CompletableFuture<?>[]::new))
-                  .thenApply(done -> entries.stream().map(CompletableFuture::join).toList());
-            });
+        .thenCompose(usable -> {
+          List<CompletableFuture<ModelEntry>> entries =
+              usable.entrySet().stream()
+                  .map(each -> entry(caller, each.getKey(), each.getValue(), details))
+                  .toList();
+          return CompletableFuture.allOf(entries.toArray(CompletableFuture<?>[]::new))
+              .thenApply(done -> entries.stream().map(CompletableFuture::join).toList());
+        });
   }
 
   private CompletableFuture<ModelEntry> entry(
@@ -189,29 +188,26 @@ public final class LanguageModels {
     }
     return served
         .manifestOf(target)
-        .handle(
-            (manifest, unknown) ->
-                Optional.ofNullable(manifest)
-                    .filter(model -> !ModelTraits.of(model).generates())
-                    .map(ModelEntry::shown));
+        .handle((manifest, unknown) ->
+            Optional.ofNullable(manifest)
+                .filter(model -> !ModelTraits.of(model).generates())
+                .map(ModelEntry::shown));
   }
 
   /** Returns the oldest version of the mesh's Ollamas, because clients choose features by it. */
   public CompletableFuture<String> ollamaVersion() {
     return engineDetails
         .fetch(VERSION_AGE_NANOS)
-        .thenApply(
-            details ->
-                details.values().stream()
-                    .map(info -> VERSION.matcher(info.getOllamaVersion()))
-                    .filter(Matcher::matches)
-                    .min(
-                        Comparator.<Matcher>comparingInt(
-                                version -> Integer.parseInt(version.group(1)))
-                            .thenComparingInt(version -> Integer.parseInt(version.group(2)))
-                            .thenComparingInt(version -> Integer.parseInt(version.group(3))))
-                    .map(Matcher::group)
-                    .orElse(OLLAMA_VERSION));
+        .thenApply(details ->
+            details.values().stream()
+                .map(info -> VERSION.matcher(info.getOllamaVersion()))
+                .filter(Matcher::matches)
+                .min(
+                    Comparator.<Matcher>comparingInt(version -> Integer.parseInt(version.group(1)))
+                        .thenComparingInt(version -> Integer.parseInt(version.group(2)))
+                        .thenComparingInt(version -> Integer.parseInt(version.group(3))))
+                .map(Matcher::group)
+                .orElse(OLLAMA_VERSION));
   }
 
   private CompletableFuture<SortedMap<String, Residency>> usable(
@@ -234,16 +230,14 @@ public final class LanguageModels {
     SortedMap<String, CompletableFuture<Boolean>> usable = new TreeMap<>();
     models.forEach((name, held) -> usable.put(name, fits.apply(held)));
     return CompletableFuture.allOf(usable.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              usable.forEach(
-                  (name, known) -> {
-                    if (!known.join()) {
-                      models.remove(name);
-                    }
-                  });
-              return models;
-            });
+        .thenApply(done -> {
+          usable.forEach((name, known) -> {
+            if (!known.join()) {
+              models.remove(name);
+            }
+          });
+          return models;
+        });
   }
 
   /** Lists the models of nodes that have a route and that a caller may use. */
@@ -251,24 +245,21 @@ public final class LanguageModels {
     return served
         .far()
         .findModels()
-        .thenCompose(
-            found ->
-                usable(
-                    caller,
-                    held ->
-                        served
-                            .metadata(new Target(held.model(), held.version()))
-                            .thenApply(model -> TaskRoute.of(model).equals(Optional.of(route)))
-                            .exceptionally(unknown -> false)))
-        .thenApply(
-            models ->
-                models.entrySet().stream()
-                    .filter(
-                        each ->
-                            each.getKey().equals(each.getValue().model())
-                                || !models.containsKey(each.getValue().model()))
-                    .map(Map.Entry::getKey)
-                    .toList());
+        .thenCompose(found ->
+            usable(
+                caller,
+                held ->
+                    served
+                        .metadata(new Target(held.model(), held.version()))
+                        .thenApply(model -> TaskRoute.of(model).equals(Optional.of(route)))
+                        .exceptionally(unknown -> false)))
+        .thenApply(models ->
+            models.entrySet().stream()
+                .filter(each ->
+                    each.getKey().equals(each.getValue().model())
+                        || !models.containsKey(each.getValue().model()))
+                .map(Map.Entry::getKey)
+                .toList());
   }
 
   /** Returns whether a request may ask for that version of a name in {@link #list}. */
@@ -349,9 +340,8 @@ public final class LanguageModels {
     }
     return served
         .metadata(new Target(held.model(), held.version()))
-        .thenApply(
-            model ->
-                model.getPlatform().equals(GgufOptions.ENGINE) || TaskRoute.of(model).isPresent())
+        .thenApply(model ->
+            model.getPlatform().equals(GgufOptions.ENGINE) || TaskRoute.of(model).isPresent())
         .exceptionally(unknown -> false);
   }
 }

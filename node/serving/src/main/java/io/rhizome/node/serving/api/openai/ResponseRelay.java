@@ -132,33 +132,30 @@ public final class ResponseRelay implements ResponseListener {
 
   /** Sends a keep-alive line to a client that waits for a stream, or for its next event. */
   public void keepAlive() {
-    context.execute(
-        () -> {
-          if (state == State.WAITING) {
-            state = State.PROMISED;
-            client.begin(200, Map.of("content-type", route.style().streamType()));
-          }
-          if (state == State.PROMISED || (state == State.EVENTS && !eventsMoved && !inEvent)) {
-            client.send(route.style().waiting());
-          }
-          eventsMoved = false;
-        });
+    context.execute(() -> {
+      if (state == State.WAITING) {
+        state = State.PROMISED;
+        client.begin(200, Map.of("content-type", route.style().streamType()));
+      }
+      if (state == State.PROMISED || (state == State.EVENTS && !eventsMoved && !inEvent)) {
+        client.send(route.style().waiting());
+      }
+      eventsMoved = false;
+    });
   }
 
   /** Leaves the client to a task that sends a whole response, unless it expects a stream by now. */
   public void handOver(Runnable sendWhole) {
-    context.execute(
-        () -> {
-          if (state == State.WAITING) {
-            state = State.ENDED;
-            sendWhole.run();
-          } else {
-            fail(
-                new ServingError(
-                    ErrorCode.INVALID,
-                    "field 'stream' is not supported by this model; leave it out"));
-          }
-        });
+    context.execute(() -> {
+      if (state == State.WAITING) {
+        state = State.ENDED;
+        sendWhole.run();
+      } else {
+        fail(
+            new ServingError(
+                ErrorCode.INVALID, "field 'stream' is not supported by this model; leave it out"));
+      }
+    });
   }
 
   @Override
@@ -205,20 +202,19 @@ public final class ResponseRelay implements ResponseListener {
 
   @Override
   public void onChunk(byte[] bytes) {
-    context.execute(
-        () -> {
-          switch (state) {
-            case EVENTS -> sendEvents(bytes);
-            case BODY -> client.send(bytes);
-            case REFUSED -> {
-              refusal.write(bytes, 0, Math.min(MAX_REFUSAL_BYTES - refusal.size(), bytes.length));
-              client.send(NOTHING);
-            }
-            default -> {
-              // An engine sends no bytes before the head, nor after the end.
-            }
-          }
-        });
+    context.execute(() -> {
+      switch (state) {
+        case EVENTS -> sendEvents(bytes);
+        case BODY -> client.send(bytes);
+        case REFUSED -> {
+          refusal.write(bytes, 0, Math.min(MAX_REFUSAL_BYTES - refusal.size(), bytes.length));
+          client.send(NOTHING);
+        }
+        default -> {
+          // An engine sends no bytes before the head, nor after the end.
+        }
+      }
+    });
   }
 
   private void sendEvents(byte[] next) {
@@ -241,16 +237,15 @@ public final class ResponseRelay implements ResponseListener {
   /** A stream without its final event counts as failed. */
   @Override
   public void onCompleted() {
-    context.execute(
-        () -> {
-          if (state == State.EVENTS && awaitedEnd != null) {
-            fail(new ServingError(ErrorCode.MAY_HAVE_RUN, Continuation.ENDED_EARLY));
-          } else if (state == State.REFUSED) {
-            endRefusal();
-          } else {
-            finish();
-          }
-        });
+    context.execute(() -> {
+      if (state == State.EVENTS && awaitedEnd != null) {
+        fail(new ServingError(ErrorCode.MAY_HAVE_RUN, Continuation.ENDED_EARLY));
+      } else if (state == State.REFUSED) {
+        endRefusal();
+      } else {
+        finish();
+      }
+    });
   }
 
   /**

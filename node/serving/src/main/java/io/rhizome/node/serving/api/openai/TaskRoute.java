@@ -42,11 +42,10 @@ public enum TaskRoute {
     return Arrays.stream(values())
         .filter(route -> route.path.equals(path))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new MalformedException(
-                    "model '%1$s' is not a language model; call it at /v2/models/%1$s/infer or, if that is its task, at /v1/embeddings, /v1/rerank or /v1/audio/transcriptions"
-                        .formatted(model)));
+        .orElseThrow(() ->
+            new MalformedException(
+                "model '%1$s' is not a language model; call it at /v2/models/%1$s/infer or, if that is its task, at /v1/embeddings, /v1/rerank or /v1/audio/transcriptions"
+                    .formatted(model)));
   }
 
   /** Returns the usual route of a model; empty if it has none. */

@@ -11,30 +11,28 @@ public final class GpuMessages {
   /** Returns the messages of these GPUs. */
   public static List<io.rhizome.v1.Gpu> toMessages(List<Gpu> gpus) {
     return gpus.stream()
-        .map(
-            gpu ->
-                io.rhizome.v1.Gpu.newBuilder()
-                    .setName(gpu.name())
-                    .setMemoryTotalBytes(gpu.totalBytes())
-                    .setMemoryUsedBytes(gpu.usedBytes())
-                    .setBusyPercent(gpu.busyPercent())
-                    .setSharesMemory(gpu.sharesMemory())
-                    .build())
+        .map(gpu ->
+            io.rhizome.v1.Gpu.newBuilder()
+                .setName(gpu.name())
+                .setMemoryTotalBytes(gpu.totalBytes())
+                .setMemoryUsedBytes(gpu.usedBytes())
+                .setBusyPercent(gpu.busyPercent())
+                .setSharesMemory(gpu.sharesMemory())
+                .build())
         .toList();
   }
 
   static List<Gpu> fromMessages(List<io.rhizome.v1.Gpu> messages) {
     return messages.stream()
-        .map(
-            gpu ->
-                new Gpu(
-                    "",
-                    gpu.getName(),
-                    gpu.getMemoryTotalBytes(),
-                    gpu.getMemoryUsedBytes(),
-                    gpu.getBusyPercent(),
-                    gpu.getSharesMemory() ? Gpu.Kind.INTEGRATED : Gpu.Kind.DISCRETE,
-                    Gpu.Access.NONE))
+        .map(gpu ->
+            new Gpu(
+                "",
+                gpu.getName(),
+                gpu.getMemoryTotalBytes(),
+                gpu.getMemoryUsedBytes(),
+                gpu.getBusyPercent(),
+                gpu.getSharesMemory() ? Gpu.Kind.INTEGRATED : Gpu.Kind.DISCRETE,
+                Gpu.Access.NONE))
         .toList();
   }
 }

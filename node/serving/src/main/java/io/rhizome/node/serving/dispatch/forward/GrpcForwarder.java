@@ -177,17 +177,16 @@ public final class GrpcForwarder implements Forwarder {
                 ForwardServiceGrpc.getGetLoadMethod(),
                 probe.build(),
                 PeerCalls.within(PROBE_TIMEOUT))
-            .whenComplete(
-                (load, error) -> {
-                  if (error == null) {
-                    report(load, router, answer);
-                  } else {
-                    answer.onNoResponse(
-                        error instanceof IOException
-                            ? "left the mesh"
-                            : String.valueOf(error.getMessage()));
-                  }
-                });
+            .whenComplete((load, error) -> {
+              if (error == null) {
+                report(load, router, answer);
+              } else {
+                answer.onNoResponse(
+                    error instanceof IOException
+                        ? "left the mesh"
+                        : String.valueOf(error.getMessage()));
+              }
+            });
   }
 
   @Override

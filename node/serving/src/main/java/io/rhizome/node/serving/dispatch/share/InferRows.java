@@ -136,12 +136,11 @@ public final class InferRows implements Rows {
   @Override
   public byte[] part(int from, int to) {
     ModelInferRequest.Builder part = request.toBuilder().setId(PART_ID);
-    offsets.forEach(
-        (input, starts) -> {
-          part.getInputsBuilder(input).setShape(0, to - from);
-          part.setRawInputContents(
-              input, request.getRawInputContents(input).substring(starts[from], starts[to]));
-        });
+    offsets.forEach((input, starts) -> {
+      part.getInputsBuilder(input).setShape(0, to - from);
+      part.setRawInputContents(
+          input, request.getRawInputContents(input).substring(starts[from], starts[to]));
+    });
     return part.build().toByteArray();
   }
 

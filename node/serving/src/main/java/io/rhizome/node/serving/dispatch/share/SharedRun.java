@@ -158,13 +158,12 @@ public final class SharedRun implements PartCall.Listener {
   }
 
   private void onEnd(PartCall call, Consumer<SharePlan.Part> outcome) {
-    context.execute(
-        () -> {
-          SharePlan.Part part = result.isDone() ? null : running.remove(call);
-          if (part != null) {
-            outcome.accept(part);
-          }
-        });
+    context.execute(() -> {
+      SharePlan.Part part = result.isDone() ? null : running.remove(call);
+      if (part != null) {
+        outcome.accept(part);
+      }
+    });
   }
 
   private void addAnswer(SharePlan.Part part, RowsResponse answer) {
@@ -227,14 +226,13 @@ public final class SharedRun implements PartCall.Listener {
   /** Returns the times of the busiest holder. The waits of parts overlap, so they are left out. */
   private RequestTiming timing() {
     Map<NodeId, RequestTiming> byHolder = new TreeMap<>();
-    answers.forEach(
-        (part, answer) -> {
-          RequestTiming took = answer.timing();
-          byHolder.merge(
-              part.holder(),
-              new RequestTiming(0, 0, took.preparationNanos(), took.modelNanos()),
-              RequestTiming::plus);
-        });
+    answers.forEach((part, answer) -> {
+      RequestTiming took = answer.timing();
+      byHolder.merge(
+          part.holder(),
+          new RequestTiming(0, 0, took.preparationNanos(), took.modelNanos()),
+          RequestTiming::plus);
+    });
     RequestTiming sum =
         Collections.max(byHolder.values(), Comparator.comparingLong(RequestTiming::totalNanos));
     double scale =

@@ -100,10 +100,9 @@ public final class ApiServer implements AutoCloseable {
     this.services =
         all.stream()
             .map(service -> ServerInterceptors.intercept(service.definition(), guard))
-            .map(
-                service ->
-                    ServerInterceptors.intercept(
-                        BoundedMessages.of(service), limits, new RequestIdInterceptor(ids)))
+            .map(service ->
+                ServerInterceptors.intercept(
+                    BoundedMessages.of(service), limits, new RequestIdInterceptor(ids)))
             .toList();
     this.memory =
         new CallMemory(

@@ -77,13 +77,12 @@ public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServ
     MethodDescriptor<?, ?> method =
         commands
             .find(named.getMethod())
-            .orElseThrow(
-                () ->
-                    Status.UNIMPLEMENTED
-                        .withDescription(
-                            "call.method '%s' is not relayed; connect to that node itself"
-                                .formatted(named.getMethod()))
-                        .asRuntimeException());
+            .orElseThrow(() ->
+                Status.UNIMPLEMENTED
+                    .withDescription(
+                        "call.method '%s' is not relayed; connect to that node itself"
+                            .formatted(named.getMethod()))
+                    .asRuntimeException());
     Lane lane = method.getType().clientSendsOneMessage() ? Lane.CONTROL : Lane.BULK;
     // The call inherits the deadline and the cancellation of the client's.
     return channels
@@ -151,24 +150,23 @@ public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServ
     /** Runs an event, then asks each side for a message if the other can accept one. */
     private void handle(Runnable event) {
       Context context = Context.current();
-      events.execute(
-          () -> {
-            if (!ended) {
-              context.run(event);
-            }
-            ClientCall<byte[], byte[]> call = target;
-            if (ended || call == null) {
-              return;
-            }
-            if (!awaitsRequest && call.isReady()) {
-              awaitsRequest = true;
-              client.request(1);
-            }
-            if (!awaitsResponse && client.isReady()) {
-              awaitsResponse = true;
-              call.request(1);
-            }
-          });
+      events.execute(() -> {
+        if (!ended) {
+          context.run(event);
+        }
+        ClientCall<byte[], byte[]> call = target;
+        if (ended || call == null) {
+          return;
+        }
+        if (!awaitsRequest && call.isReady()) {
+          awaitsRequest = true;
+          client.request(1);
+        }
+        if (!awaitsResponse && client.isReady()) {
+          awaitsResponse = true;
+          call.request(1);
+        }
+      });
     }
 
     @Override
@@ -205,16 +203,15 @@ public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServ
 
     @Override
     public void onCompleted() {
-      handle(
-          () -> {
-            if (target == null) {
-              throw invalid(
-                  named == null
-                      ? "the stream ended before it named a call"
-                      : "a push without a manifest");
-            }
-            target.halfClose();
-          });
+      handle(() -> {
+        if (target == null) {
+          throw invalid(
+              named == null
+                  ? "the stream ended before it named a call"
+                  : "a push without a manifest");
+        }
+        target.halfClose();
+      });
     }
 
     @Override
@@ -229,14 +226,13 @@ public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServ
 
     @Override
     public void onMessage(byte[] response) {
-      handle(
-          () -> {
-            awaitsResponse = false;
-            client.onNext(
-                RelayCommandResponse.newBuilder()
-                    .setResponse(UnsafeByteOperations.unsafeWrap(response))
-                    .build());
-          });
+      handle(() -> {
+        awaitsResponse = false;
+        client.onNext(
+            RelayCommandResponse.newBuilder()
+                .setResponse(UnsafeByteOperations.unsafeWrap(response))
+                .build());
+      });
     }
 
     @Override

@@ -77,13 +77,12 @@ public final class RelayedCommands {
   /** Omits methods for keys above a viewer's, because the entry node checks only for a viewer. */
   private static List<ServerMethodDefinition<?, ?>> methods(PublicService service) {
     return service.definition().getMethods().stream()
-        .filter(
-            method ->
-                service
-                    .permissions()
-                    .of(method.getMethodDescriptor().getFullMethodName())
-                    .map(Permission.OBSERVE::equals)
-                    .orElse(true))
+        .filter(method ->
+            service
+                .permissions()
+                .of(method.getMethodDescriptor().getFullMethodName())
+                .map(Permission.OBSERVE::equals)
+                .orElse(true))
         .toList();
   }
 }

@@ -81,17 +81,16 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
 
     @Override
     public void onMessage(byte[] message) {
-      context.execute(
-          () -> {
-            // The search for the id must not read all of a message that is slow to parse.
-            byte[] start =
-                InferMessage.isLarge(message)
-                    ? Arrays.copyOf(message, ParserThreads.SMALL_BYTES)
-                    : message;
-            PendingResponse answer = new PendingResponse(this, RequestHead.idIn(start));
-            answers.add(answer);
-            caller.run(() -> answer.running = body.serve(message, headers, this::addPart, answer));
-          });
+      context.execute(() -> {
+        // The search for the id must not read all of a message that is slow to parse.
+        byte[] start =
+            InferMessage.isLarge(message)
+                ? Arrays.copyOf(message, ParserThreads.SMALL_BYTES)
+                : message;
+        PendingResponse answer = new PendingResponse(this, RequestHead.idIn(start));
+        answers.add(answer);
+        caller.run(() -> answer.running = body.serve(message, headers, this::addPart, answer));
+      });
     }
 
     @Override
@@ -101,29 +100,26 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
 
     @Override
     public void onHalfClose() {
-      context.execute(
-          () -> {
-            halfClosed = true;
-            send();
-          });
+      context.execute(() -> {
+        halfClosed = true;
+        send();
+      });
     }
 
     @Override
     public void onCancel() {
-      context.execute(
-          () -> {
-            closed = true;
-            answers.forEach(answer -> answer.running.cancel());
-            answers.clear();
-          });
+      context.execute(() -> {
+        closed = true;
+        answers.forEach(answer -> answer.running.cancel());
+        answers.clear();
+      });
     }
 
     private void addPart(ModelInferResponse response, Runnable onSent) {
-      context.execute(
-          () -> {
-            parts.add(new Part(response, onSent));
-            send();
-          });
+      context.execute(() -> {
+        parts.add(new Part(response, onSent));
+        send();
+      });
     }
 
     /** Sends completed responses in request order, subject to flow control. */
@@ -160,12 +156,11 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
     }
 
     private void onDefect(Throwable error) {
-      context.execute(
-          () -> {
-            if (!closed) {
-              close(Status.INTERNAL.withDescription("internal error").withCause(error));
-            }
-          });
+      context.execute(() -> {
+        if (!closed) {
+          close(Status.INTERNAL.withDescription("internal error").withCause(error));
+        }
+      });
     }
   }
 
@@ -209,11 +204,10 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
     }
 
     private void end(byte[] encoded) {
-      stream.context.execute(
-          () -> {
-            message = encoded;
-            stream.send();
-          });
+      stream.context.execute(() -> {
+        message = encoded;
+        stream.send();
+      });
     }
   }
 }

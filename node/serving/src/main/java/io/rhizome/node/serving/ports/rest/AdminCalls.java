@@ -82,11 +82,10 @@ public final class AdminCalls {
         (ctx, request) ->
             HttpResponse.of(
                 BodyReader.read(ctx, request, memory.budget(), BODY)
-                    .thenCompose(
-                        body ->
-                            parse(body, memory)
-                                .thenApply(input -> handler.apply(ctx, input))
-                                .whenComplete((response, failure) -> body.release()))
+                    .thenCompose(body ->
+                        parse(body, memory)
+                            .thenApply(input -> handler.apply(ctx, input))
+                            .whenComplete((response, failure) -> body.release()))
                     .exceptionally(this::respond)));
   }
 
@@ -119,11 +118,10 @@ public final class AdminCalls {
   private CompletableFuture<? extends JsonNode> handleBody(
       ServiceRequestContext ctx, HttpRequest request, Handler handler, Memory memory) {
     return BodyReader.read(ctx, request, memory.budget(), BODY)
-        .thenCompose(
-            body ->
-                parse(body, memory)
-                    .thenCompose(input -> handler.handle(ctx, input))
-                    .whenComplete((json, failure) -> body.release()));
+        .thenCompose(body ->
+            parse(body, memory)
+                .thenCompose(input -> handler.handle(ctx, input))
+                .whenComplete((json, failure) -> body.release()));
   }
 
   private static CompletableFuture<JsonNode> parse(BodyReader.Body body, Memory memory) {

@@ -67,11 +67,10 @@ final class ConsoleFiles {
         .build((ctx, request) -> serve(resourceFor(ctx.mappedPath()), ctx, request));
     // The page's links are relative, so they would break below a trailing slash.
     RestServer.at(server, "/docs", HttpMethod.GET, HttpMethod.HEAD)
-        .build(
-            (ctx, request) ->
-                ctx.path().endsWith("/")
-                    ? HttpResponse.ofRedirect("../docs")
-                    : serve("console/docs/index.html", ctx, request));
+        .build((ctx, request) ->
+            ctx.path().endsWith("/")
+                ? HttpResponse.ofRedirect("../docs")
+                : serve("console/docs/index.html", ctx, request));
   }
 
   /** Returns whether a path is that of a page or a file of the console. */

@@ -28,12 +28,11 @@ final class DisconnectWatcher implements HttpService {
     var unused =
         response
             .whenComplete()
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure != null) {
-                    call.cancel();
-                  }
-                });
+            .whenComplete((done, failure) -> {
+              if (failure != null) {
+                call.cancel();
+              }
+            });
     return response;
   }
 

@@ -82,17 +82,15 @@ final class EngineEndpoint implements HttpService {
     var unused =
         parts
             .read(ctx, http)
-            .thenCompose(
-                body ->
-                    mayBeTei ? readTei(ctx, body, answer) : CompletableFuture.completedFuture(body))
-            .whenComplete(
-                (body, failure) -> {
-                  if (body != null && path(ctx).equals("/api/show")) {
-                    show(ctx, body, answer);
-                  } else {
-                    answer.received(body, failure);
-                  }
-                });
+            .thenCompose(body ->
+                mayBeTei ? readTei(ctx, body, answer) : CompletableFuture.completedFuture(body))
+            .whenComplete((body, failure) -> {
+              if (body != null && path(ctx).equals("/api/show")) {
+                show(ctx, body, answer);
+              } else {
+                answer.received(body, failure);
+              }
+            });
     return answer.response();
   }
 
@@ -101,15 +99,14 @@ final class EngineEndpoint implements HttpService {
     var unused =
         CompletableFuture.completedFuture(ShowRequest.modelIn(body.bytes()))
             .thenCompose(name -> models.show(RestGuard.caller(ctx), name))
-            .whenComplete(
-                (shown, failure) -> {
-                  if (shown != null && shown.isPresent()) {
-                    body.release();
-                    answer.respond(shown.get());
-                  } else {
-                    answer.received(body, null);
-                  }
-                });
+            .whenComplete((shown, failure) -> {
+              if (shown != null && shown.isPresent()) {
+                body.release();
+                answer.respond(shown.get());
+              } else {
+                answer.received(body, null);
+              }
+            });
   }
 
   private CompletableFuture<BodyReader.Body> readTei(
@@ -118,17 +115,15 @@ final class EngineEndpoint implements HttpService {
         .thenComposeAsync(
             read -> TeiCall.read(ctx, read, models),
             body.isLarge() ? parts.threads().blocking() : Runnable::run)
-        .thenApply(
-            tei -> {
-              tei.ifPresent(answer::translate);
-              return body;
-            })
-        .whenComplete(
-            (read, failure) -> {
-              if (failure != null) {
-                body.release();
-              }
-            });
+        .thenApply(tei -> {
+          tei.ifPresent(answer::translate);
+          return body;
+        })
+        .whenComplete((read, failure) -> {
+          if (failure != null) {
+            body.release();
+          }
+        });
   }
 
   /** Returns a request's path without a trailing slash. */

@@ -116,20 +116,18 @@ final class InferEndpoint implements HttpService {
     return HttpResponse.of(
         parts
             .read(ctx, http)
-            .handle(
-                (body, failure) -> {
-                  if (body != null
-                      && !headers.contains(JSON_BYTES)
-                      && MediaBody.is(headers, body.bytes())) {
-                    InferCall call = new InferCall(parts, ctx, headers, model, version, timer);
-                    call.received(body, null);
-                    return call.response();
-                  }
-                  TensorServerCall inference =
-                      new TensorServerCall(parts, ctx, headers, model, timer);
-                  HttpResponse response = inference.response();
-                  inference.received(body, failure);
-                  return response;
-                }));
+            .handle((body, failure) -> {
+              if (body != null
+                  && !headers.contains(JSON_BYTES)
+                  && MediaBody.is(headers, body.bytes())) {
+                InferCall call = new InferCall(parts, ctx, headers, model, version, timer);
+                call.received(body, null);
+                return call.response();
+              }
+              TensorServerCall inference = new TensorServerCall(parts, ctx, headers, model, timer);
+              HttpResponse response = inference.response();
+              inference.received(body, failure);
+              return response;
+            }));
   }
 }

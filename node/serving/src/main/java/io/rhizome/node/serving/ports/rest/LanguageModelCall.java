@@ -237,10 +237,9 @@ final class LanguageModelCall extends ForwardingListener {
           fields
               .model()
               .filter(name -> !name.isBlank())
-              .orElseThrow(
-                  () ->
-                      new MalformedException(
-                          "field 'model' is missing or empty; GET /v1/models lists the models"));
+              .orElseThrow(() ->
+                  new MalformedException(
+                      "field 'model' is missing or empty; GET /v1/models lists the models"));
       askedName = asked;
       model = endpoint.spelling(asked);
       return new Name(model, 0);
@@ -282,12 +281,11 @@ final class LanguageModelCall extends ForwardingListener {
   /** Returns the headers of a client that go with its request. */
   static Map<String, String> passed(RequestHeaders headers) {
     Map<String, String> passed = new HashMap<>();
-    headers.forEach(
-        (name, value) -> {
-          if (isPassed(name.toString())) {
-            passed.putIfAbsent(name.toString(), value);
-          }
-        });
+    headers.forEach((name, value) -> {
+      if (isPassed(name.toString())) {
+        passed.putIfAbsent(name.toString(), value);
+      }
+    });
     passed.keySet().removeAll(BETWEEN_NODES);
     return passed;
   }
@@ -322,12 +320,11 @@ final class LanguageModelCall extends ForwardingListener {
 
   private Map<String, String> forClient(Map<String, String> given, @Nullable RequestTiming served) {
     Map<String, String> passed = new HashMap<>();
-    given.forEach(
-        (name, value) -> {
-          if (isPassed(name)) {
-            passed.put(name, value);
-          }
-        });
+    given.forEach((name, value) -> {
+      if (isPassed(name)) {
+        passed.put(name, value);
+      }
+    });
     if (served != null) {
       passed.put(RequestTiming.HEADER, portTimer.header(served));
     }

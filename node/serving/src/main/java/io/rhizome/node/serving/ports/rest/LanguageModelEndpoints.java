@@ -47,9 +47,8 @@ final class LanguageModelEndpoints {
     get(
         server,
         "/api/ps",
-        of(
-            (ctx, usable) ->
-                ollamaList(usable.stream().filter(ModelEntry::isLoaded).map(ModelEntry::running))));
+        of((ctx, usable) ->
+            ollamaList(usable.stream().filter(ModelEntry::isLoaded).map(ModelEntry::running))));
     get(
         server,
         "/api/version",
@@ -95,13 +94,11 @@ final class LanguageModelEndpoints {
     return usable.stream()
         .filter(model -> model.name().equals(name) && models.hasVersion(wanted))
         .findFirst()
-        .map(
-            model ->
-                json(
-                    model
-                        .openAi(
-                            wanted.version() != 0 || model.aliases().contains(asked) ? asked : name)
-                        .toString()))
+        .map(model ->
+            json(
+                model
+                    .openAi(wanted.version() != 0 || model.aliases().contains(asked) ? asked : name)
+                    .toString()))
         .orElseGet(
             () -> RestErrors.respond(ctx, models.notListed(RestGuard.caller(ctx), asked, wanted)));
   }

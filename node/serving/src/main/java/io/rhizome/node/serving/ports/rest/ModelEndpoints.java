@@ -151,17 +151,16 @@ final class ModelEndpoints {
   private void get(ServerBuilder server, String path, GetHandler answer) {
     HttpService service =
         (ctx, request) ->
-            respond(
-                () -> {
-                  Caller caller = RestGuard.caller(ctx);
-                  String model = ctx.pathParams().getOrDefault("model", "");
-                  String version = ctx.pathParams().getOrDefault("version", "");
-                  if (model.indexOf(':') < 0) {
-                    return answer.get(caller, model(ctx), version);
-                  }
-                  ModelKey wanted = visible.read(caller, model, version);
-                  return answer.get(caller, wanted.model(), VersionSuffix.text(wanted.version()));
-                });
+            respond(() -> {
+              Caller caller = RestGuard.caller(ctx);
+              String model = ctx.pathParams().getOrDefault("model", "");
+              String version = ctx.pathParams().getOrDefault("version", "");
+              if (model.indexOf(':') < 0) {
+                return answer.get(caller, model(ctx), version);
+              }
+              ModelKey wanted = visible.read(caller, model, version);
+              return answer.get(caller, wanted.model(), VersionSuffix.text(wanted.version()));
+            });
     open(server, path, guard.of(Permission.MODELS, service));
   }
 
@@ -183,12 +182,11 @@ final class ModelEndpoints {
         (ctx, request) ->
             HttpResponse.of(
                 BodyReader.read(ctx, request, inFlight, BODY)
-                    .handle(
-                        (body, failure) ->
-                            body == null
-                                ? RestErrors.respond(
-                                    errors.errorOfBody(Objects.requireNonNull(failure)))
-                                : respond(() -> answer.post(ctx, object(body)))));
+                    .handle((body, failure) ->
+                        body == null
+                            ? RestErrors.respond(
+                                errors.errorOfBody(Objects.requireNonNull(failure)))
+                            : respond(() -> answer.post(ctx, object(body)))));
     RestServer.at(server, path, HttpMethod.POST).build(guard.of(permission, service));
   }
 

@@ -91,11 +91,10 @@ public final class PieceSender {
       hold.awaitClient(piece.length);
       var unused =
           out.whenConsumed()
-              .thenRun(
-                  () -> {
-                    hold.onClientRead();
-                    schedule(pieces);
-                  });
+              .thenRun(() -> {
+                hold.onClientRead();
+                schedule(pieces);
+              });
     }
   }
 }

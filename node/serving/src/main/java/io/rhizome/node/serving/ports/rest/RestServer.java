@@ -200,11 +200,10 @@ public final class RestServer implements AutoCloseable {
     routes.metricsGet("/metrics", () -> CompletableFuture.supplyAsync(metrics, blocking));
     OriginGuard.addTo(builder, settings, authenticator);
     AtomicBoolean draining = new AtomicBoolean();
-    builder.decorator(
-        (delegate, ctx, request) -> {
-          RestConnections.closeUnlessKept(ctx);
-          return draining.get() ? rejectDraining(ctx) : delegate.serve(ctx, request);
-        });
+    builder.decorator((delegate, ctx, request) -> {
+      RestConnections.closeUnlessKept(ctx);
+      return draining.get() ? rejectDraining(ctx) : delegate.serve(ctx, request);
+    });
     builder.decorator(new RequestIdHeader(serving.requestIds(), loops.runtime()::nanos));
     Server server = ContentGuard.addTo(builder).build();
     try {
@@ -253,11 +252,10 @@ public final class RestServer implements AutoCloseable {
   public List<String> operations() {
     return server.serviceConfigs().stream()
         .map(ServiceConfig::route)
-        .flatMap(
-            route ->
-                route.methods().stream()
-                    .filter(method -> method != HttpMethod.HEAD && method != HttpMethod.OPTIONS)
-                    .map(method -> operation(method.name(), route.patternString())))
+        .flatMap(route ->
+            route.methods().stream()
+                .filter(method -> method != HttpMethod.HEAD && method != HttpMethod.OPTIONS)
+                .map(method -> operation(method.name(), route.patternString())))
         .toList();
   }
 

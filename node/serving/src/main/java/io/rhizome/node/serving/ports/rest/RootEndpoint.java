@@ -40,11 +40,10 @@ final class RootEndpoint {
   static void addTo(ServerBuilder server, BooleanSupplier engines, Executor blocking) {
     // Made at the first request, so that a start does not load all messages.
     Supplier<CompletableFuture<byte[]>> openApi =
-        Suppliers.memoize(
-            () ->
-                CompletableFuture.supplyAsync(
-                    () -> OpenApiDocument.read().toString().getBytes(StandardCharsets.UTF_8),
-                    blocking));
+        Suppliers.memoize(() ->
+            CompletableFuture.supplyAsync(
+                () -> OpenApiDocument.read().toString().getBytes(StandardCharsets.UTF_8),
+                blocking));
     server
         .route()
         .path("/")
@@ -52,12 +51,11 @@ final class RootEndpoint {
         .build((ctx, request) -> serveRoot(ctx, request, engines));
     ConsoleFiles.addTo(server);
     RestServer.at(server, "/openapi.json", HttpMethod.GET, HttpMethod.HEAD)
-        .build(
-            (ctx, request) ->
-                HttpResponse.of(
-                    openApi
-                        .get()
-                        .thenApply(json -> HttpResponse.of(HttpStatus.OK, MediaType.JSON, json))));
+        .build((ctx, request) ->
+            HttpResponse.of(
+                openApi
+                    .get()
+                    .thenApply(json -> HttpResponse.of(HttpStatus.OK, MediaType.JSON, json))));
   }
 
   private static HttpResponse serveRoot(

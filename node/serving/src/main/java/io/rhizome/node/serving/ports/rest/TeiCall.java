@@ -44,15 +44,14 @@ record TeiCall(TeiRequest request, String model) {
       Caller caller, TaskRoute route, LanguageModels models) {
     return models
         .withRoute(caller, route)
-        .thenApply(
-            names -> {
-              if (names.size() != 1) {
-                throw new CompletionException(
-                    new MalformedException(
-                        "the request names no model, and nodes run %d that fit; add ?model=NAME to the path"
-                            .formatted(names.size())));
-              }
-              return names.get(0);
-            });
+        .thenApply(names -> {
+          if (names.size() != 1) {
+            throw new CompletionException(
+                new MalformedException(
+                    "the request names no model, and nodes run %d that fit; add ?model=NAME to the path"
+                        .formatted(names.size())));
+          }
+          return names.get(0);
+        });
   }
 }

@@ -132,12 +132,11 @@ final class TensorServerCall implements ResponseListener {
   @Override
   public void onHead(int status, Map<String, String> engineHeaders) {
     ResponseHeadersBuilder head = ResponseHeaders.builder(HttpStatus.valueOf(status));
-    engineHeaders.forEach(
-        (name, value) -> {
-          if (PASSED.contains(name)) {
-            head.add(name, value);
-          }
-        });
+    engineHeaders.forEach((name, value) -> {
+      if (PASSED.contains(name)) {
+        head.add(name, value);
+      }
+    });
     AnsweringModel.of(engineHeaders).forEachHeader(head::add);
     head.add(RequestTiming.HEADER, timer.header(RequestTiming.in(engineHeaders)));
     var unused = out.tryWrite(head.build());

@@ -29,20 +29,24 @@ class InferRequestFuzzTest {
         """
         {"id":"é","parameters":{"timeout":5000,"binary_data_output":true,"t":0.5,"s":"x"},
          "inputs":[{"data":["a","\\ud83d\\ude00"],"name":"text","shape":[2],"datatype":"BYTES"}],
-         "outputs":[{"name":"y","parameters":{"binary_data":false}}],"other":[{"a":null}]}""";
+         "outputs":[{"name":"y","parameters":{"binary_data":false}}],"other":[{"a":null}]}\
+        """;
     List<byte[]> valid = new ArrayList<>(List.of(texts.getBytes(UTF_16), texts.getBytes(UTF_8)));
     valid.addAll(
         Fuzzer.utf8(
             """
             {"inputs":[{"name":"a","datatype":"FP32","shape":[2,2],"data":[[1,NaN],[3e2,-4.5]]},
-             {"name":"b","datatype":"FP16","shape":[1],"data":["Infinity"]}]}""",
+             {"name":"b","datatype":"FP16","shape":[1],"data":["Infinity"]}]}\
+            """,
             """
             {"inputs":[{"name":"a","datatype":"UINT64","shape":[2],"data":[1.0,1e19]},
              {"name":"b","datatype":"BOOL","shape":[],"data":[true]},
-             {"name":"c","datatype":"INT8","shape":[1e0],"data":[-128]}]}""",
+             {"name":"c","datatype":"INT8","shape":[1e0],"data":[-128]}]}\
+            """,
             """
             {"inputs":[{"name":"a","datatype":"INT32","shape":[1],
-             "parameters":{"binary_data_size":4}}]}#abc"""));
+             "parameters":{"binary_data_size":4}}]}#abc\
+            """));
     Fuzzer.run(getClass(), InferRequestFuzzTest::fuzzerTestOneInput, 5_000, valid);
   }
 

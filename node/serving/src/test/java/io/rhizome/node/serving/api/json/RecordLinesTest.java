@@ -128,19 +128,17 @@ class RecordLinesTest {
   void aTablesOnlyColumnIsFoundByItsName() {
     byte[] body = "{\"instances\":[{\"income\":1}]}".getBytes(UTF_8);
 
-    assertThatThrownBy(
-            () ->
-                InstancesReader.read(
-                    body, model("age:FP64[-1,1]"), Map.of("table", "{}"), 1024, CallMemory.hold()))
+    assertThatThrownBy(() ->
+            InstancesReader.read(
+                body, model("age:FP64[-1,1]"), Map.of("table", "{}"), 1024, CallMemory.hold()))
         .hasMessageContaining("[age]");
-    assertThatThrownBy(
-            () ->
-                InstancesReader.read(
-                    body,
-                    model("X:FP64[-1,1]"),
-                    Map.of("table", "{}", "columns", "[\"age\"]"),
-                    1024,
-                    CallMemory.hold()))
+    assertThatThrownBy(() ->
+            InstancesReader.read(
+                body,
+                model("X:FP64[-1,1]"),
+                Map.of("table", "{}", "columns", "[\"age\"]"),
+                1024,
+                CallMemory.hold()))
         .hasMessageContaining("[age]");
   }
 }

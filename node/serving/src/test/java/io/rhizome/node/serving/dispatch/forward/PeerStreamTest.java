@@ -97,22 +97,21 @@ class PeerStreamTest {
 
   private StreamCaller call() throws Exception {
     StreamHandler handler =
-        new StreamHandler(
-            (request, prompt, headers, call) -> {
-              requests.add(request);
-              reply = new GrpcStreamResponse(call, this::trailers);
-              return new StreamHandle() {
-                @Override
-                public void request(int chunks) {
-                  asked.add(chunks);
-                }
+        new StreamHandler((request, prompt, headers, call) -> {
+          requests.add(request);
+          reply = new GrpcStreamResponse(call, this::trailers);
+          return new StreamHandle() {
+            @Override
+            public void request(int chunks) {
+              asked.add(chunks);
+            }
 
-                @Override
-                public void cancel() {
-                  cancelled = true;
-                }
-              };
-            });
+            @Override
+            public void cancel() {
+              cancelled = true;
+            }
+          };
+        });
     return call(
         ServerServiceDefinition.builder(ForwardServiceGrpc.SERVICE_NAME)
             .addMethod(ForwardServiceGrpc.getStreamMethod(), handler)

@@ -38,13 +38,12 @@ class StreamInferTest {
   @BeforeEach
   void open() throws Exception {
     StreamInfer handler =
-        new StreamInfer(
-            (message, headers, early, reply) -> {
-              parts.add(early);
-              int number = replies.size();
-              replies.add(reply);
-              return () -> cancelled.add(number);
-            });
+        new StreamInfer((message, headers, early, reply) -> {
+          parts.add(early);
+          int number = replies.size();
+          replies.add(reply);
+          return () -> cancelled.add(number);
+        });
     server =
         InProcessServerBuilder.forName("stream-infer")
             .directExecutor()

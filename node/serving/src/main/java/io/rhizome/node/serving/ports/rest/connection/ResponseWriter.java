@@ -127,12 +127,11 @@ public final class ResponseWriter implements ResponseRelay.Client {
       task.run();
     } else {
       var unused =
-          waitingWrite.addListener(
-              write -> {
-                if (write.isSuccess()) {
-                  task.run();
-                }
-              });
+          waitingWrite.addListener(write -> {
+            if (write.isSuccess()) {
+              task.run();
+            }
+          });
     }
   }
 }

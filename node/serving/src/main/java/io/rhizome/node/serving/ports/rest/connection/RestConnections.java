@@ -99,17 +99,16 @@ public final class RestConnections {
     var unused =
         ctx.log()
             .whenComplete()
-            .thenRun(
-                () -> {
-                  if (open.decrementAndGet() > 0) {
-                    return;
-                  }
-                  if (isExcess(ctx)) {
-                    var unusedEnd = ctx.initiateConnectionShutdown();
-                  } else {
-                    ConnectionLimit.handBack(connection);
-                  }
-                });
+            .thenRun(() -> {
+              if (open.decrementAndGet() > 0) {
+                return;
+              }
+              if (isExcess(ctx)) {
+                var unusedEnd = ctx.initiateConnectionShutdown();
+              } else {
+                ConnectionLimit.handBack(connection);
+              }
+            });
   }
 
   /** Returns whether a request must be answered at once, to make room for other connections. */

@@ -119,19 +119,17 @@ final class ResponseWriterTest {
   void keepsPipelinedAnswersApart() throws Exception {
     Answer first = ask(GET);
     Answer second = ask(GET);
-    onLoop(
-        () -> {
-          first.begin("a");
-          second.begin("x");
-          first.write("b");
-          first.response().close();
-        });
-    onLoop(
-        () -> {
-          assertThat(first.writer().tryWrite(new byte[] {'!'})).isFalse();
-          second.write("y");
-          second.response().close();
-        });
+    onLoop(() -> {
+      first.begin("a");
+      second.begin("x");
+      first.write("b");
+      first.response().close();
+    });
+    onLoop(() -> {
+      assertThat(first.writer().tryWrite(new byte[] {'!'})).isFalse();
+      second.write("y");
+      second.response().close();
+    });
     second.response().whenComplete().join();
     client.shutdownOutput();
 
@@ -206,11 +204,10 @@ final class ResponseWriterTest {
     int bytes = 32 << 20; // More than the buffers of two sockets take.
     Answer answer = ask(GET);
     CompletableFuture<Boolean> consumed = new CompletableFuture<>();
-    onLoop(
-        () -> {
-          answer.begin("a".repeat(bytes));
-          answer.writer().whenConsumed(() -> consumed.complete(true));
-        });
+    onLoop(() -> {
+      answer.begin("a".repeat(bytes));
+      answer.writer().whenConsumed(() -> consumed.complete(true));
+    });
     client.getInputStream().skipNBytes(1);
     onLoop(() -> assertThat(consumed).isNotDone());
 
