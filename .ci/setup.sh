@@ -12,6 +12,11 @@ prepared=
 service_guard=/usr/sbin/policy-rc.d
 service_guard_mark='# Written by .ci/setup.sh of Rhizome, which also removes it.'
 
+# A machine may set a huge timeout for a slow mirror. Above 24 days, huggingface_hub fails with an OverflowError.
+if [ "${HF_HUB_ETAG_TIMEOUT:-0}" -gt 86400 ]; then
+  export HF_HUB_ETAG_TIMEOUT=86400
+fi
+
 remove_service_guard() {
   if grep -qsxF "$service_guard_mark" "$service_guard"; then
     rm -f "$service_guard" || true
@@ -30,8 +35,6 @@ install_packages() {
   command -v pgrep >/dev/null || packages+=(procps)
   command -v xz >/dev/null || packages+=(xz-utils)
   command -v curl >/dev/null || packages+=(curl)
-  python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3-venv) # linters and stock clients
-  command -v npm >/dev/null || packages+=(nodejs npm)                   # linters and stock clients
   command -v chromium >/dev/null || packages+=(chromium)                # ConsoleIT
   [ -e /usr/share/vulkan/icd.d/lvp_icd.x86_64.json ] || packages+=(mesa-vulkan-drivers) # SoftwareGpuIT
   command -v cc >/dev/null || packages+=(gcc libc6-dev)                 # PowerLossTest, ClocksIT
@@ -112,15 +115,11 @@ start_docker() {
 
 # The clients' versions are pinned; what they depend on may move.
 install_clients_and_engines() {
-  python3 -m venv "$work/venv"
-  "$work/venv/bin/pip" install --quiet --no-compile --disable-pip-version-check \
-    'tritonclient[grpc,http]==2.73.0' numpy openai==3.74.1 anthropic==2.25.0 ollama==0.6.5 huggingface_hub==2.8.0 \
-    pyzmq==27.3.0 openapi-python-client==0.29.1 gymnasium==1.4.0
-  python3 -m venv "$work/tables"
-  "$work/tables/bin/pip" install --quiet --no-compile --disable-pip-version-check \
-    -r node/cli/src/main/resources/convert/tables.txt
+  .ci/install-venv "$work/venv" 'tritonclient[grpc,http]==2.76.0' numpy openai==3.80.0 anthropic==2.25.0 ollama==0.6.5 \
+    huggingface_hub==2.10.0 pyzmq==27.3.0 openapi-python-client==0.29.1 gymnasium==1.4.0
+  .ci/install-venv "$work/tables" -r node/cli/src/main/resources/convert/tables.txt
   deploy/add-openvino "$work/openvino" # The tests of node/executor run before the build adds it to the distribution.
-  npm install --silent --no-audit --no-fund --prefix "$work/npm" openai@7.79.0 playwright-core@1.64.1
+  npm install --silent --no-audit --no-fund --prefix "$work/npm" openai@7.83.0 playwright-core@1.66.1
   if command -v micromamba >/dev/null; then
     .ci/install-engines "$RHIZOME_REAL_ENGINES" "$work/venv/bin/python"
   else
