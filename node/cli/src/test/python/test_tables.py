@@ -19,6 +19,7 @@ import xgboost
 from job import TOLERANCE, Job
 from onnxruntime.capi.onnxruntime_pybind11_state import InvalidArgument
 from sklearn import calibration, compose, datasets, ensemble, feature_selection, impute, linear_model, preprocessing
+from sklearn.discriminant_analysis import LinearDiscriminantAnalysis
 from sklearn.neighbors import KNeighborsClassifier
 from sklearn.pipeline import make_pipeline
 
@@ -66,6 +67,14 @@ class TablesTest(unittest.TestCase):
         self.check(forest(), WITH_GAPS, STAGES)
         self.check(ensemble.ExtraTreesRegressor(3, random_state=1), WITH_GAPS)
         self.check(calibration.CalibratedClassifierCV(forest(), cv=2), WITH_GAPS, STAGES)
+
+    def test_a_calibration_takes_the_scores_that_scikit_learn_takes(self) -> None:
+        boosted = xgboost.XGBClassifier(n_estimators=9, n_jobs=1)
+        for inner in forest(), boosted, linear_model.RidgeClassifier(), LinearDiscriminantAnalysis():
+            for method in "sigmoid", "isotonic", "temperature":
+                for target in STAGES, STAGES > 0:
+                    with self.subTest(inner=type(inner).__name__, method=method, classes=len(set(target))):
+                        self.check(calibration.CalibratedClassifierCV(inner, method=method, cv=2), NUMBERS, target)
 
     def test_a_scaled_value_stays_on_its_side_of_a_threshold(self) -> None:
         scaler = preprocessing.StandardScaler()

@@ -179,17 +179,31 @@ def of_stack(graph: Graph, model: Any, table: list[Block], example: Any) -> Scor
 
 
 def of_calibration(graph: Graph, model: Any, table: list[Block], example: Any) -> Scores:
+    import sklearn
+
+    # Since 1.10, scikit-learn prefers probabilities to the decision function, and calibrates their logits.
+    takes_logits = [int(part) for part in sklearn.__version__.split(".")[:2]] >= [1, 10]
+    methods = ["predict_proba", "decision_function"] if takes_logits else ["decision_function", "predict_proba"]
     folds = []
     for fold in model.calibrated_classifiers_:
         inner = fold.estimator
         if len(inner.classes_) != len(model.classes_):
             raise UnsupportedError("a fold of its calibration lacks a class")
-        method = "decision_function" if hasattr(inner, "decision_function") else "predict_proba"
+        method = next(name for name in methods if hasattr(inner, name))
         scores = translate(graph, inner, table, example)
         response = respond(graph, inner, scores, method)
+        epsilon = 0.0
+        if takes_logits and method == "predict_proba":
+            epsilon = float(numpy.finfo(inner.predict_proba(example.copy()).dtype).eps)
+        if epsilon and model.method == "sigmoid":
+            clipped = graph.apply("Clip", response.name, epsilon, 1 - epsilon)
+            odds = graph.apply("Div", clipped, graph.apply("Sub", 1, clipped))
+            response = Block(graph.apply("Log", odds), DOUBLE, response.width)
         if model.method == "temperature":
             logits = response.name
-            if method == "predict_proba":
+            if epsilon:
+                logits = graph.apply("Log", graph.apply("Clip", scores.probabilities, epsilon, 1 - epsilon))
+            elif method == "predict_proba":
                 logits = graph.apply("Log", graph.apply("Add", scores.probabilities, 1e-12))
             elif response.width == 1:
                 logits = graph.apply("Mul", logits, [-1, 1])
