@@ -183,7 +183,8 @@ final class ImportBench implements Benchmark {
     String uv = Files.exists(cached) ? cached.toString() : "uv";
     Path lists = checkout.root().resolve("node/cli/src/main/resources/convert");
     String python = mesh.directory().resolve("libraries/bin/python").toString();
-    run(mesh, List.of(uv, "venv", "--no-project", "--python", ">=3.11,<3.14", "libraries"))
+    String version = Files.readString(checkout.root().resolve(".python-version")).strip();
+    run(mesh, List.of(uv, "venv", "--no-project", "--python", version, "libraries"))
         .orThrow();
     run(
             mesh,

@@ -29,7 +29,7 @@ final class CachedPythons {
   /** All three sets of packages, and one more release of scikit-learn. */
   private static final int MAX_KEPT = 4;
 
-  private static final String UV = "uv==0.13.15";
+  private static final String UV = "uv==0.14.1";
 
   /** Marks a complete environment. Its time is that of the last use. */
   private static final String READY = "ready";
@@ -69,7 +69,7 @@ final class CachedPythons {
             "installing %s once, into %s (%s)"
                 .formatted(packages.description, folder, packages.size));
         deleteOldest();
-        if (!install(folder, requirements, PythonPackages.pythonVersions(scikitLearn), own)) {
+        if (!install(folder, requirements, packages.pythonVersions(scikitLearn), own)) {
           FileTrees.delete(folder);
           return Optional.empty();
         }

@@ -52,7 +52,8 @@ public final class Converter {
           "timm_models.py",
           "transformer_models.py");
 
-  private static final String IS_RECENT = "import sys; sys.exit(sys.version_info < (3, 10))";
+  /** A pickle loads only in the environment that saved it, so an older Python must work too. */
+  private static final String IS_RECENT = "import sys; sys.exit(sys.version_info < (3, 11))";
 
   private final Path cache;
   private final Path log;
@@ -185,7 +186,7 @@ public final class Converter {
       throws IOException, InterruptedException {
     if (!isUsable(chosenPython)) {
       throw new ConfigException(
-          "--python: '%s' is not a Python 3.10 or newer".formatted(chosenPython));
+          "--python: '%s' is not a Python 3.11 or newer".formatted(chosenPython));
     }
     return run(chosenPython, original, work);
   }

@@ -17,9 +17,19 @@ enum PythonPackages {
 
   private static final String RELEASE = "\\d{1,4}(\\.\\d{1,4}){1,2}(\\.post\\d{1,4})?";
 
-  /** scikit-learn works with NumPy 2 only since release 1.4.2. */
+  /**
+   * scikit-learn works with NumPy 2 only since release 1.4.2. XGBoost 3.2 is the last for Python
+   * 3.11.
+   */
   private static final String FOR_NUMPY_1 =
-      "numpy==1.26.4\nscipy==1.11.4\npandas==2.1.4\nonnx==1.17.0\n";
+      """
+      numpy==1.26.4
+      scipy==1.11.4
+      pandas==2.1.4
+      onnx==1.17.0
+      xgboost-cpu==3.2.0; sys_platform != "darwin"
+      xgboost==3.2.0; sys_platform == "darwin"
+      """;
 
   final String description;
   final String size;
@@ -45,7 +55,7 @@ enum PythonPackages {
     }
     String own = pinned.replaceFirst("scikit-learn==\\S+", "scikit-learn==" + scikitLearn);
     return isBefore(scikitLearn, 1, 4, 2)
-        ? own.replaceAll("(?m)^(numpy|scipy|onnx|pandas)==.*\n", "") + FOR_NUMPY_1
+        ? own.replaceAll("(?m)^(numpy|scipy|onnx|pandas|xgboost(-cpu)?)==.*\n", "") + FOR_NUMPY_1
         : own;
   }
 
@@ -53,11 +63,24 @@ enum PythonPackages {
    * Returns the releases of Python for which all requirements have wheels. uv downloads one if it
    * finds none.
    */
-  static String pythonVersions(String scikitLearn) {
+  String pythonVersions(String scikitLearn) {
+    if (this == ONNX) {
+      // ONNX Runtime has no wheels for 3.15.
+      return ">=3.14,<3.15";
+    }
     if (isBefore(scikitLearn, 1, 3, 1)) {
       return ">=3.11,<3.12";
     }
-    return isBefore(scikitLearn, 1, 5, 2) ? ">=3.11,<3.13" : ">=3.11,<3.14";
+    if (isBefore(scikitLearn, 1, 4, 2)) {
+      return ">=3.11,<3.13";
+    }
+    if (isBefore(scikitLearn, 1, 5, 2)) {
+      return ">=3.12,<3.13";
+    }
+    if (isBefore(scikitLearn, 1, 7, 2)) {
+      return ">=3.12,<3.14";
+    }
+    return isBefore(scikitLearn, 1, 9, 1) ? ">=3.12,<3.15" : ">=3.14,<3.16";
   }
 
   private static boolean isBefore(String release, int... other) {

@@ -19,7 +19,15 @@ import java.util.stream.Stream;
  */
 record PythonFetcher(List<String> pythons) implements ArchiveSource.Fetcher {
   static final PythonFetcher ON_PATH =
-      new PythonFetcher(List.of("python3", "python", "python3.13", "python3.12", "python3.11"));
+      new PythonFetcher(
+          List.of(
+              "python3",
+              "python",
+              "python3.15",
+              "python3.14",
+              "python3.13",
+              "python3.12",
+              "python3.11"));
 
   /** The script's exit status if pip is missing, or if Python is too old. */
   private static final int UNFIT_PYTHON = 3;
@@ -95,7 +103,7 @@ record PythonFetcher(List<String> pythons) implements ArchiveSource.Fetcher {
 
   private static String installCommand() {
     if (HostSystem.WINDOWS) {
-      return "winget install Python.Python.3.13";
+      return "winget install Python.Python.3.15";
     }
     if (HostSystem.MAC) {
       return "brew install python";

@@ -172,11 +172,22 @@ class ConverterTest {
   void choosesPythonAndNumPyToFitAnOlderRelease() throws Exception {
     assertThat(PythonPackages.TABLES.requirements("1.4.1.post1"))
         .contains("numpy==1.")
+        .containsOnlyOnce("xgboost-cpu==")
+        .contains("xgboost-cpu==3.2.")
         .containsOnlyOnce("pandas==")
         .containsOnlyOnce("numpy==");
     assertThat(PythonPackages.TABLES.requirements("1.10.0")).contains("numpy==2.", "scipy==");
-    assertThat(Stream.of("1.2.2", "1.5.1", "").map(PythonPackages::pythonVersions))
-        .containsExactly(">=3.11,<3.12", ">=3.11,<3.13", ">=3.11,<3.14");
+    assertThat(
+            Stream.of("1.2.2", "1.3.2", "1.5.1", "1.7.1", "1.9.0", "")
+                .map(PythonPackages.TABLES::pythonVersions))
+        .containsExactly(
+            ">=3.11,<3.12",
+            ">=3.11,<3.13",
+            ">=3.12,<3.13",
+            ">=3.12,<3.14",
+            ">=3.12,<3.15",
+            ">=3.14,<3.16");
+    assertThat(PythonPackages.ONNX.pythonVersions("")).isEqualTo(">=3.14,<3.15");
   }
 
   @Test
