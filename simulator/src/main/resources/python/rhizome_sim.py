@@ -2,7 +2,7 @@
 """Routers in Python for Rhizome's simulator. `rhizome sim python` prints this file.
 
 `rhizome sim run --router FILE.py` runs a class like `Router`. To train one, use `Simulator` or `RoutingEnv`.
-Only the latter needs more than Python 3.10. See docs/reference/python-routers.md.
+Only the latter needs more than Python 3.14. See docs/reference/python-routers.md.
 """
 
 import contextlib
@@ -26,6 +26,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Protocol
+
+if sys.version_info < (3, 14):  # noqa: UP036
+    raise ImportError(f"rhizome_sim needs Python 3.14 or newer, but {sys.executable} is {sys.version.split()[0]}")
 
 _Env: Any = object
 with contextlib.suppress(ImportError):
@@ -235,7 +238,7 @@ def _answer(routers: Mapping[int, Any], step: _Step) -> dict[str, Any]:
     return {"type": "choice", "node": _name(choice.node), "backup": backup, "probe": list(map(_name, choice.probe))}
 
 
-def _stop(process: "subprocess.Popen[str]") -> None:
+def _stop(process: subprocess.Popen[str]) -> None:
     # Leaving the block closes the pipes, and waits for the process.
     with contextlib.suppress(OSError), process:
         process.kill()
@@ -302,7 +305,7 @@ class Simulator:
         """Ends the process."""
         self._finalizer()
 
-    def __enter__(self) -> "Simulator":
+    def __enter__(self) -> Simulator:
         return self
 
     def __exit__(self, *error: object) -> None:
@@ -315,7 +318,7 @@ def shortlist(nodes: Sequence[Node], choices: int = 4) -> list[Node]:
     return [ranked[action % len(ranked)] for action in range(choices)] if ranked else []
 
 
-def observe(nodes: Sequence[Node]) -> "numpy.ndarray":
+def observe(nodes: Sequence[Node]) -> numpy.ndarray:
     """Returns the observation of a shortlist, with a row for each node."""
     rows = [
         [millis / 1000 for millis in (node.estimate_ms, node.rtt_ms, node.queue_ms, node.service_ms)]
@@ -362,7 +365,7 @@ class RoutingEnv(_Env):
 
     def reset(
         self, *, seed: int | None = None, options: dict[str, Any] | None = None
-    ) -> tuple["numpy.ndarray", dict[str, Any]]:
+    ) -> tuple[numpy.ndarray, dict[str, Any]]:
         """Starts the run that `--seeds` gives for the seed. Without one, draws it from `np_random`."""
         super().reset(seed=seed)
         run_seed = int(self.np_random.integers(2**31)) if seed is None else seed
@@ -371,7 +374,7 @@ class RoutingEnv(_Env):
             raise SimulatorError(f"the run with seed {run_seed} had no decision; check its workload and its Routes")
         return first
 
-    def step(self, action: int) -> tuple["numpy.ndarray", float, bool, bool, dict[str, Any]]:
+    def step(self, action: int) -> tuple[numpy.ndarray, float, bool, bool, dict[str, Any]]:
         """Sends the request to a node, and runs the simulation until the next decision."""
         if not self._nodes:
             raise gymnasium.error.ResetNeeded("no episode is running; call reset")
@@ -381,7 +384,7 @@ class RoutingEnv(_Env):
         outcomes = info["outcomes"] + [Outcome(request, _NO_NODE, 0, "refused") for request in info["refusals"]]
         return observation, float(sum(map(self._reward, outcomes))), not self._nodes, False, info
 
-    def _advance(self, message: dict[str, Any]) -> tuple["numpy.ndarray", dict[str, Any]]:
+    def _advance(self, message: dict[str, Any]) -> tuple[numpy.ndarray, dict[str, Any]]:
         step = _Step(self._simulator._exchange(message))
         self._nodes = shortlist(step.nodes, self._choices)
         info = {"outcomes": step.outcomes, "refusals": step.refusals}

@@ -51,7 +51,7 @@ final class ChildAgent implements Agent {
       process = new PluginProcess(List.of(python, "-u", "-c", BOOTSTRAP), ENVIRONMENT);
     } catch (IOException e) {
       throw new AgentException(
-          "%s; name a Python 3.10 or newer with --python".formatted(e.getMessage()), e);
+          "%s; name a Python 3.14 or newer with --python".formatted(e.getMessage()), e);
     }
     ChildAgent agent = new ChildAgent(process, router.name(), timeout);
     ObjectNode start =
@@ -92,7 +92,7 @@ final class ChildAgent implements Agent {
 
   @Override
   public void finish(News news) {
-    JsonNode unused = ask(Messages.format(Messages.of("end", news)), "done", "the end of the run");
+    var _ = ask(Messages.format(Messages.of("end", news)), "done", "the end of the run");
     try {
       process.finish();
     } catch (IOException e) {
@@ -111,7 +111,7 @@ final class ChildAgent implements Agent {
           e);
     } catch (IOException e) {
       throw new AgentException(
-          "%s %s at %s; it must stay until the run ends, and --python must be a Python 3.10 or newer"
+          "%s %s at %s; it must stay until the run ends, and --python must be a Python 3.14 or newer"
               .formatted(file, e.getMessage(), moment),
           e);
     }

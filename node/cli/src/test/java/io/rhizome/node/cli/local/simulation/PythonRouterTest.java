@@ -209,7 +209,7 @@ class PythonRouterTest {
     assertThat(run(MESH, write("empty.py", "")).err()).contains("has no class Router");
     assertThat(run(MESH, router + ":depth=1").err()).contains("argument 'depth'");
     assertThat(run(MESH, router, "--python=" + directory.resolve("absent")).err())
-        .contains("name a Python 3.10 or newer with --python");
+        .contains("name a Python 3.14 or newer with --python");
   }
 
   @Test
