@@ -2,6 +2,7 @@
 # shellcheck shell=bash
 # What .ci/run and .ci/nightly share. Source it in the root of the checkout. It installs what the tests need, which
 # takes root on a Debian, and stops everything that it started when the script exits.
+# It needs JDK 25, Maven 3.10, the Python of .python-version, Node.js 26 and GCC 16, which Debian 12 lacks.
 
 work=$(mktemp -d)
 touch "$work/started"
@@ -30,14 +31,11 @@ apt_install() {
 
 install_packages() {
   local packages=()
-  command -v javac >/dev/null || packages+=(default-jdk-headless)
-  command -v mvn >/dev/null || packages+=(maven)
   command -v pgrep >/dev/null || packages+=(procps)
   command -v xz >/dev/null || packages+=(xz-utils)
   command -v curl >/dev/null || packages+=(curl)
   command -v chromium >/dev/null || packages+=(chromium)                # ConsoleIT
   [ -e /usr/share/vulkan/icd.d/lvp_icd.x86_64.json ] || packages+=(mesa-vulkan-drivers) # SoftwareGpuIT
-  command -v cc >/dev/null || packages+=(gcc libc6-dev)                 # PowerLossTest, ClocksIT
   command -v ffmpeg >/dev/null || packages+=(ffmpeg)                    # compressed recordings, large WebP images
   command -v mosquitto_pub >/dev/null || packages+=(mosquitto-clients)  # PipelinesIT
   command -v openssl >/dev/null || packages+=(openssl)                  # PipelinesIT

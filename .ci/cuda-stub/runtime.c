@@ -14,7 +14,7 @@ enum { SUCCESS = 0, OUT_OF_MEMORY = 2, ILLEGAL_ADDRESS = 700, GPUS = 2, HEADER_B
 // The size of cudaDeviceProp in CUDA 12, and the offsets of the fields that ONNX Runtime and PyTorch read.
 enum { PROPERTIES_BYTES = 1032, WARP_SIZE = 308, MAX_THREADS = 320, MAJOR = 360, PROCESSORS = 388 };
 
-static __thread int current;
+static thread_local int current;
 static long used[GPUS];
 
 static const char *state_file(char *path, size_t size, const char *name) {
@@ -39,7 +39,7 @@ static void account(int gpu, long bytes) {
 }
 
 int cudaMalloc(void **memory, size_t bytes) {
-  long *header = has_state("full") ? NULL : memalign(HEADER_BYTES, HEADER_BYTES + bytes);
+  long *header = has_state("full") ? nullptr : memalign(HEADER_BYTES, HEADER_BYTES + bytes);
   if (!header) return OUT_OF_MEMORY;
   memset(header, 0, HEADER_BYTES + bytes);
   header[0] = current;

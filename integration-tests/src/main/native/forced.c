@@ -30,14 +30,14 @@ static void die(const char *what, const char *path) {
   abort();
 }
 
-// Returns the path relative to FORCED_UNDER, such as "" or "/raft", or NULL if it is outside.
+// Returns the path relative to FORCED_UNDER, such as "" or "/raft", or nullptr if it is outside.
 static const char *below(const char *path) {
   const char *under = getenv("FORCED_UNDER");
-  size_t length = under == NULL ? 0 : strlen(under);
-  if (length == 0 || getenv("FORCED_TO") == NULL || strncmp(path, under, length) != 0) {
-    return NULL;
+  size_t length = under == nullptr ? 0 : strlen(under);
+  if (length == 0 || getenv("FORCED_TO") == nullptr || strncmp(path, under, length) != 0) {
+    return nullptr;
   }
-  return path[length] == '\0' || path[length] == '/' ? path + length : NULL;
+  return path[length] == '\0' || path[length] == '/' ? path + length : nullptr;
 }
 
 static void in_store(char *out, const char *name) {
@@ -92,10 +92,10 @@ static void copy_file(const char *path, int to) {
 
 static void list_directory(const char *path, int to) {
   DIR *entries = opendir(path);
-  if (entries == NULL) {
+  if (entries == nullptr) {
     die("list", path);
   }
-  for (struct dirent *entry = readdir(entries); entry != NULL; entry = readdir(entries)) {
+  for (struct dirent *entry = readdir(entries); entry != nullptr; entry = readdir(entries)) {
     struct statx what;
     char name[PATH_MAX];
     char line[2 * PATH_MAX];
@@ -150,7 +150,7 @@ static int force(int descriptor, int (*real)(int)) {
   ssize_t length = readlink(link, path, sizeof path - 1);
   path[length < 0 ? 0 : length] = '\0';
   const char *relative = below(path);
-  if (relative == NULL) {
+  if (relative == nullptr) {
     return real(descriptor);
   }
   pthread_mutex_lock(&lock);
@@ -173,11 +173,11 @@ int fdatasync(int descriptor) {
 }
 
 // Finds the file that is mapped at an address. Returns false if there is none.
-static int mapped(const void *address, char *path) {
+static bool mapped(const void *address, char *path) {
   FILE *maps = fopen("/proc/self/maps", "re");
   char line[PATH_MAX + 128];
-  int found = 0;
-  while (maps != NULL && !found && fgets(line, sizeof line, maps) != NULL) {
+  bool found = false;
+  while (maps != nullptr && !found && fgets(line, sizeof line, maps) != nullptr) {
     unsigned long from;
     unsigned long to;
     int at = 0;
@@ -189,7 +189,7 @@ static int mapped(const void *address, char *path) {
       }
     }
   }
-  if (maps != NULL) {
+  if (maps != nullptr) {
     fclose(maps);
   }
   return found;
@@ -202,7 +202,7 @@ int msync(void *address, size_t length, int flags) {
   char taken[PATH_MAX];
   char final[PATH_MAX];
   struct statx what;
-  if ((flags & MS_SYNC) == 0 || !mapped(address, path) || below(path) == NULL) {
+  if ((flags & MS_SYNC) == 0 || !mapped(address, path) || below(path) == nullptr) {
     return real(address, length, flags);
   }
   pthread_mutex_lock(&lock);
@@ -227,10 +227,10 @@ static void adopt(const char *path) {
     return;
   }
   DIR *entries = opendir(path);
-  if (entries == NULL) {
+  if (entries == nullptr) {
     die("list", path);
   }
-  for (struct dirent *entry = readdir(entries); entry != NULL; entry = readdir(entries)) {
+  for (struct dirent *entry = readdir(entries); entry != nullptr; entry = readdir(entries)) {
     if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0) {
       char next[PATH_MAX];
       snprintf(next, sizeof next, "%s/%s", path, entry->d_name);
@@ -240,10 +240,10 @@ static void adopt(const char *path) {
   closedir(entries);
 }
 
-__attribute__((constructor)) static void begin(void) {
+[[gnu::constructor]] static void begin(void) {
   char marker[PATH_MAX];
   const char *under = getenv("FORCED_UNDER");
-  if (under == NULL || getenv("FORCED_TO") == NULL) {
+  if (under == nullptr || getenv("FORCED_TO") == nullptr) {
     return;
   }
   in_store(marker, "adopt");

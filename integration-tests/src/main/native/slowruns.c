@@ -12,34 +12,34 @@
 #include <time.h>
 #include <unistd.h>
 
-#define NANOS 1000000000LL
+constexpr int64_t NANOS = 1'000'000'000;
 
 // Longer waits are not model executions.
-#define LONGEST (2 * NANOS)
+constexpr int64_t LONGEST = 2 * NANOS;
 
 typedef int wait_function(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
 
-static int slowed(void) {
-  static __thread int chosen = -1;
+static bool slowed(void) {
+  static thread_local int chosen = -1;
   if (chosen < 0) {
     char name[16] = "";
     const char *threads = getenv("SLOW_RUNS_THREADS");
     prctl(PR_GET_NAME, name);
-    if (threads == NULL || strncmp(name, threads, strlen(threads)) != 0) {
-      return 0; // The thread may be named later.
+    if (threads == nullptr || strncmp(name, threads, strlen(threads)) != 0) {
+      return false; // The thread may be named later.
     }
     chosen = 1;
   }
   const char *file = getenv("SLOW_RUNS_FILE");
-  return file != NULL && access(file, F_OK) == 0;
+  return file != nullptr && access(file, F_OK) == 0;
 }
 
 int pthread_cond_timedwait(pthread_cond_t *restrict condition, pthread_mutex_t *restrict mutex,
                            const struct timespec *restrict until) {
   static wait_function *real;
-  if (real == NULL) {
+  if (real == nullptr) {
     real = (wait_function *)dlvsym(RTLD_NEXT, "pthread_cond_timedwait", "GLIBC_2.3.2");
-    if (real == NULL) {
+    if (real == nullptr) {
       abort();
     }
   }
@@ -54,7 +54,7 @@ int pthread_cond_timedwait(pthread_cond_t *restrict condition, pthread_mutex_t *
     return real(condition, mutex, until);
   }
   const char *factor = getenv("SLOW_RUNS_FACTOR");
-  int64_t end = from + left * (factor == NULL ? 1 : atoll(factor));
+  int64_t end = from + left * (factor == nullptr ? 1 : atoll(factor));
   struct timespec later = {.tv_sec = end / NANOS, .tv_nsec = end % NANOS};
   return real(condition, mutex, &later);
 }

@@ -13,10 +13,10 @@
 
 static int64_t offset(void) {
   static volatile int64_t *mapped;
-  if (mapped == NULL) {
+  if (mapped == nullptr) {
     const char *name = getenv("WALL_CLOCK_OFFSET");
-    int file = name == NULL ? -1 : open(name, O_RDONLY);
-    void *at = file < 0 ? MAP_FAILED : mmap(NULL, sizeof *mapped, PROT_READ, MAP_SHARED, file, 0);
+    int file = name == nullptr ? -1 : open(name, O_RDONLY);
+    void *at = file < 0 ? MAP_FAILED : mmap(nullptr, sizeof *mapped, PROT_READ, MAP_SHARED, file, 0);
     if (at == MAP_FAILED) {
       abort();
     }
@@ -46,7 +46,7 @@ int gettimeofday(struct timeval *restrict out, void *restrict zone) {
 time_t time(time_t *out) {
   struct timespec now;
   clock_gettime(CLOCK_REALTIME, &now);
-  if (out != NULL) {
+  if (out != nullptr) {
     *out = now.tv_sec;
   }
   return now.tv_sec;
