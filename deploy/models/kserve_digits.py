@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A KServe model with pre-processing of its own, for a node to attach.
 
-pip install kserve==0.21.0 onnxruntime pillow
+With Python 3.13: pip install kserve==0.21.0 onnxruntime pillow
 python deploy/models/kserve_digits.py --http_port 8080 &
 rhizome engine add http://127.0.0.1:8080
 rhizome infer own-digits --image deploy/models/seven.png
