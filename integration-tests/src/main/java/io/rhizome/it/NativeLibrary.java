@@ -28,7 +28,15 @@ public final class NativeLibrary {
     Path source = checkout.root().resolve("integration-tests/src/main/native/" + name + ".c");
     List<String> words =
         List.of(
-            "cc", "-std=c23", "-O2", "-shared", "-fPIC", "-o", library.toString(), source.toString(), "-ldl");
+            "cc",
+            "-std=c23",
+            "-O2",
+            "-shared",
+            "-fPIC",
+            "-o",
+            library.toString(),
+            source.toString(),
+            "-ldl");
     Command.run(directory, LIMIT, words).orThrow();
     return library;
   }

@@ -66,11 +66,12 @@ export async function sendAs({ operator, key }, path, options = {}) {
   return attempt().catch((error) => (error.status === 401 ? attempt() : Promise.reject(error)));
 }
 
-/** Calls an admin route whose proof covers only its path, as the operator or else as a viewer. */
-export async function read(
-  path,
-  { query = undefined, json = undefined, signal = undefined, keys = currentKeys() } = {},
-) {
+/**
+ * Calls an admin route whose proof covers only its path, as the operator or else as a viewer.
+ * @param {string} path
+ * @param {{query?: object, json?: object, signal?: AbortSignal, keys?: {operator?: object, viewer?: string}}} options
+ */
+export async function read(path, { query, json, signal, keys = currentKeys() } = {}) {
   return (await sendAs({ operator: keys.operator, key: keys.viewer }, path, { query, json, signal })).json();
 }
 

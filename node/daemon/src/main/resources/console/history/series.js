@@ -66,7 +66,7 @@ export function linesOf({ from_millis, to_millis, step_minutes, reports }, by) {
   const nameOf = (item) => (leading.includes(item[by]) ? item[by] : OTHERS);
   const groups = Map.groupBy(entries, nameOf);
   const lines = [...new Set([...leading, ...groups.keys()])].map((name) => {
-    const own = Map.groupBy(groups.get(name), stepOf);
+    const own = Map.groupBy(groups.get(name) ?? [], stepOf);
     const reported = new Set(
       reports
         .filter((report) => report.reported_minutes > 0 && (by === "model" || nameOf(report) === name))

@@ -74,7 +74,7 @@ export async function revokeSignIn() {
     const { mesh, version } = await read("admin/v1/policy/status", { keys: { operator } });
     const changes = [{ kind: "Revoked", name, expected: 0, body: '{"name":"sign-in","reason":"signed out"}' }];
     await propose(newProposalId(), { mesh, basis: version, changes }, operator);
-  } catch (error) {
+  } catch (/** @type {any} */ error) {
     // A sign-in that has ended needs no revocation.
     if (error.status === 403) return;
     throw new Error(`Signed out here (${error.message}). To end any copy, run: rhizome console --revoke ${name}`, {

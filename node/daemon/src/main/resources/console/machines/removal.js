@@ -24,7 +24,7 @@ async function remove(plan) {
   for (let attempt = 1; ; attempt++) {
     try {
       return await propose(id, { mesh: plan.mesh, basis, changes });
-    } catch (error) {
+    } catch (/** @type {any} */ error) {
       if (attempt === ROTATION_ATTEMPTS)
         throw new Error(
           `The machine is removed, but still knows the mesh key (${error.message}). Run \`rhizome mesh rotate-key\`.`,

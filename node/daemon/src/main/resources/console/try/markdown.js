@@ -68,6 +68,7 @@ function container(token, children) {
 
 /** Turns the flat list of opening and closing tokens into a tree. */
 function nest(tokens) {
+  /** @type {any[]} */
   const open = [{ token: null, children: [] }];
   for (const token of tokens) {
     if (token.nesting > 0) open.push({ token, children: [] });

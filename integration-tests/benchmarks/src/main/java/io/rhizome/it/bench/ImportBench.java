@@ -184,8 +184,7 @@ final class ImportBench implements Benchmark {
     Path lists = checkout.root().resolve("node/cli/src/main/resources/convert");
     String python = mesh.directory().resolve("libraries/bin/python").toString();
     String version = Files.readString(checkout.root().resolve(".python-version")).strip();
-    run(mesh, List.of(uv, "venv", "--no-project", "--python", version, "libraries"))
-        .orThrow();
+    run(mesh, List.of(uv, "venv", "--no-project", "--python", version, "libraries")).orThrow();
     run(
             mesh,
             List.of(
