@@ -751,7 +751,8 @@
         <test.excluded.tags />
         <test.integration.classes>*IT</test.integration.classes>
         <test.only.totals>false</test.only.totals>
-        <errorprone.checks>-Xep:NullAway:ERROR</errorprone.checks>
+        <!-- InlineFormatString would move long templates, such as YAML documents, into the calls that fill them. -->
+        <errorprone.checks>-Xep:InlineFormatString:OFF</errorprone.checks>
       </properties>
       <build>
         <plugins>

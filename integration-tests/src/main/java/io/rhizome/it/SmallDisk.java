@@ -115,7 +115,7 @@ public final class SmallDisk {
     if (image != null) {
       // Saves writing most of the bytes. It keeps what it got if the disk is full before its end.
       long bytes = Files.getFileStore(directory).getUsableSpace();
-      var unused = run(List.of("fallocate", "-l", String.valueOf(bytes), filler.toString()));
+      var _ = run(List.of("fallocate", "-l", String.valueOf(bytes), filler.toString()));
     }
     byte[] page = new byte[PAGE_BYTES];
     try (OutputStream out =
@@ -148,7 +148,7 @@ public final class SmallDisk {
 
   private void unmountLazily() {
     try {
-      var unused = run(List.of("umount", "--lazy", directory.toString()));
+      var _ = run(List.of("umount", "--lazy", directory.toString()));
     } catch (IOException e) {
       System.err.println(directory + " stays mounted: " + e.getMessage());
     } catch (InterruptedException e) {

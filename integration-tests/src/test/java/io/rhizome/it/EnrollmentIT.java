@@ -234,7 +234,7 @@ final class EnrollmentIT {
     try {
       Iterator<byte[]> answers =
           ClientCalls.blockingServerStreamingCall(channel, raw, options, new byte[0]);
-      boolean unused = answers.hasNext();
+      var _ = answers.hasNext();
       return Status.Code.OK;
     } catch (StatusRuntimeException e) {
       return e.getStatus().getCode();

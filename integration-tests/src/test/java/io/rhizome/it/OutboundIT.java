@@ -119,7 +119,7 @@ final class OutboundIT {
         "/",
         exchange -> {
           try (exchange) {
-            var unused = exchange.getRequestBody().readAllBytes();
+            var _ = exchange.getRequestBody().readAllBytes();
             received.add(exchange.getRequestURI().toString());
             exchange.sendResponseHeaders(200, 0);
             if (exchange.getRequestMethod().equals("GET")) {

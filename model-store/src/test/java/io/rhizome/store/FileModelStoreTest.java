@@ -181,7 +181,6 @@ class FileModelStoreTest {
     Files.write(kept, new ChunkIndex(index.chunks()).encode());
     assertThat(store.index(model.digest())).isEqualTo(index);
     assertThat(kept).hasBinaryContent(index.encode());
-    assertThat(kept).hasBinaryContent(index.encode());
   }
 
   @Test

@@ -287,17 +287,15 @@ public final class DispatchDriver {
       if (ended) {
         return;
       }
-      if (step instanceof Step.RunHere here) {
-        begin(port.attempt(here));
-      } else if (step instanceof Step.Forward forward) {
-        begin(port.attempt(forward));
-      } else if (step instanceof Step.GiveUp giveUp) {
-        giveUp(giveUp);
-      } else if (step instanceof Step.ProbeLoad probe) {
-        port.probeLoad(probe);
-      } else {
-        end();
-        port.onFailed(((Step.Fail) step).error());
+      switch (step) {
+        case Step.RunHere here -> begin(port.attempt(here));
+        case Step.Forward forward -> begin(port.attempt(forward));
+        case Step.GiveUp giveUp -> giveUp(giveUp);
+        case Step.ProbeLoad probe -> port.probeLoad(probe);
+        default -> {
+          end();
+          port.onFailed(((Step.Fail) step).error());
+        }
       }
     }
     armTimer();

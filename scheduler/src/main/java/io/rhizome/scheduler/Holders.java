@@ -245,6 +245,6 @@ public final class Holders {
     }
     SortedMap<Long, List<NodeId>> one = new TreeMap<>();
     one.put(version, nodes);
-    return one;
+    return Collections.unmodifiableSortedMap(one);
   }
 }

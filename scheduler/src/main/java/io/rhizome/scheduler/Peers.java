@@ -141,7 +141,7 @@ public final class Peers {
    */
   public void onRefusal(long nowNanos, NodeId peer, Request request, long retryNanos, Load load) {
     long until = of(peer).refusals.add(nowNanos, request, retryNanos, load);
-    var unused = refusedUntilNanos.accumulateAndGet(until, (a, b) -> a - b > 0 ? a : b);
+    var _ = refusedUntilNanos.accumulateAndGet(until, (a, b) -> a - b > 0 ? a : b);
   }
 
   /** See {@link ClusterView#retryNanos}. */

@@ -146,7 +146,7 @@ class DispatchBackupTest extends DispatchFixture {
     for (int i = 0; i < 1_000; i++) {
       Dispatch dispatch = dispatchOf(REQUEST);
       backups += dispatch.start(view(HUB)).size() - 1;
-      var unused = dispatch.onFailure(view(HUB), 1, OVERLOADED, null);
+      var _ = dispatch.onFailure(view(HUB), 1, OVERLOADED, null);
       assertThat(dispatch.onAnswer(view(HUB), 2, null)).isEmpty();
     }
 

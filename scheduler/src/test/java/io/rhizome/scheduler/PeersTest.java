@@ -65,7 +65,7 @@ class PeersTest {
     assertThat(view(3 * second, A, false, Reachability.DIRECT).load().serviceNanos())
         .isEqualTo(5_000);
 
-    var unused = peers.onFailure(3 * second, A, false);
+    var _ = peers.onFailure(3 * second, A, false);
 
     assertThat(view(3 * second, A, false, Reachability.DIRECT).load().serviceNanos())
         .isEqualTo(40_000);

@@ -235,7 +235,7 @@ class QuietDispatchTest {
 
     @Override
     public void onUnresponsive(NodeId peer, boolean connection) {
-      boolean unused = peers.onFailure(clock.now(), peer, connection);
+      var _ = peers.onFailure(clock.now(), peer, connection);
     }
 
     @Override

@@ -319,7 +319,7 @@ class MembershipSimulationTest {
     }
   }
 
-  private enum Absence {
+  enum Absence {
     CRASHED,
     DEAD,
     LEFT,

@@ -37,7 +37,7 @@ final class LatencyFilter {
 
   /** Adds a sample and returns the peer's median, or the lower of two samples. */
   long filter(NodeId peer, long rttNanos) {
-    Window window = peers.computeIfAbsent(peer, unused -> new Window());
+    Window window = peers.computeIfAbsent(peer, _ -> new Window());
     if (peers.size() > MAX_PEERS) {
       peers.remove(peers.keySet().iterator().next());
     }

@@ -158,7 +158,7 @@ final class AntiEntropy {
   private void sendDigests(Scope scope, List<Integer> of, int ranges, PacketPacker packer) {
     int left = MAX_ENTRIES;
     while (!of.isEmpty() && left > 0) {
-      int range = of.remove(random.nextInt(of.size()));
+      int range = of.remove(/* index */ random.nextInt(of.size()));
       long after = range == 0 ? LOWEST : highest(range - 1, ranges);
       long end = highest(range, ranges);
       List<Entry> entries = range(scope, after, end, left, owner -> true);

@@ -8,6 +8,7 @@ import io.rhizome.gossip.swim.members.Peer;
 import io.rhizome.gossip.swim.port.RelayAdvice;
 import io.rhizome.gossip.swim.records.Contact;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -177,7 +178,7 @@ final class RelaySelector {
   /** Returns the relays to which a keep-alive is due, and schedules their next ones. */
   List<NodeId> takeKeepAlives(long now) {
     if (relays.isEmpty()) {
-      return relays;
+      return List.of();
     }
     List<NodeId> due = new ArrayList<>();
     for (NodeId relay : relays) {
@@ -187,7 +188,7 @@ final class RelaySelector {
         due.add(relay);
       }
     }
-    return due;
+    return Collections.unmodifiableList(due);
   }
 
   private long keepAliveNanos(NodeId relay) {

@@ -165,7 +165,7 @@ public final class GossipLoop implements AutoCloseable {
       UdpTransport transport = UdpTransport.bind(loop, epoll, settings.bind());
       started = new GossipLoop(settings, group, loop, transport, swim);
     } catch (IOException | RuntimeException e) {
-      var unused = group.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS);
+      var _ = group.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS);
       throw e;
     }
     loop.execute(() -> started.begin(settings.seeds()));
@@ -217,7 +217,7 @@ public final class GossipLoop implements AutoCloseable {
     Runnable ping = () -> out.send(member, at, List.of(new Message.Ping(KNOCK, member)));
     run(() -> {
       for (int i = 0; i < PINGS; i++) {
-        var unused = loop.schedule(ping, i * KNOCK_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = loop.schedule(ping, i * KNOCK_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
       }
     });
   }
@@ -261,9 +261,9 @@ public final class GossipLoop implements AutoCloseable {
       awaitedAcks.put(new AwaitedAck(member, nonce), answered);
       Runnable ping = () -> out.send(member, at, List.of(new Message.Ping(nonce, member)));
       for (int i = 0; i < PINGS; i++) {
-        var unused = loop.schedule(ping, i * limit.toNanos() / (PINGS + 1), TimeUnit.NANOSECONDS);
+        var _ = loop.schedule(ping, i * limit.toNanos() / (PINGS + 1), TimeUnit.NANOSECONDS);
       }
-      var unused =
+      var _ =
           loop.schedule(
               () -> {
                 awaitedAcks.remove(new AwaitedAck(member, nonce));

@@ -127,7 +127,7 @@ public final class PacketSeal {
 
   /** Derives the key for a node now, so that this does not lengthen the first round trip. */
   void prepare(NodeId node) {
-    var unused = pairs.to(node);
+    var _ = pairs.to(node);
   }
 
   /** Returns a packet that has only its header. */

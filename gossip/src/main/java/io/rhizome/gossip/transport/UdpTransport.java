@@ -127,7 +127,7 @@ final class UdpTransport {
 
   void close() {
     names.close();
-    var unused = channel.close();
+    var _ = channel.close();
   }
 
   long packetsIn() {

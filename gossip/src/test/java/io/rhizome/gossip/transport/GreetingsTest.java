@@ -271,8 +271,7 @@ class GreetingsTest {
   private PacketSeal seal(int of) {
     return seals.computeIfAbsent(
         of,
-        unused ->
-            new PacketSeal(MESH, id(of), new byte[PacketSeal.BOOT_BYTES], Fixtures.authority(of)));
+        _ -> new PacketSeal(MESH, id(of), new byte[PacketSeal.BOOT_BYTES], Fixtures.authority(of)));
   }
 
   private SignedRecord alive(int of, int epoch) {

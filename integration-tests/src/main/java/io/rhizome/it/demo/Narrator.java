@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.demo;
 
+import com.google.errorprone.annotations.FormatMethod;
 import java.io.PrintStream;
 import java.util.Locale;
 
@@ -14,6 +15,7 @@ final class Narrator {
   }
 
   /** Prints the heading of a step. */
+  @FormatMethod
   void step(String format, Object... values) {
     out.println();
     out.printf(
@@ -21,6 +23,7 @@ final class Narrator {
   }
 
   /** Prints an indented line within a step. */
+  @FormatMethod
   void line(String format, Object... values) {
     out.println("          " + String.format(Locale.ROOT, format, values));
   }

@@ -47,7 +47,7 @@ public final class CountingChat implements Flow.Subscriber<String> {
     body.put("max_tokens", tokens).putObject("stream_options").put("include_usage", true);
     body.putArray("messages").addObject().put("role", "user").put("content", prompt);
     CountingChat chat = new CountingChat(tokens);
-    var unused =
+    var _ =
         http.sendAsync(
                 request.POST(HttpRequest.BodyPublishers.ofString(body.toString())).build(),
                 info -> {

@@ -198,7 +198,7 @@ final class EngineCore {
       stepping = true;
       long end = nanos + batch.beginStepNanos();
       long delay = end - System.nanoTime();
-      var unused = timer.schedule(() -> endStep(end), delay, TimeUnit.NANOSECONDS);
+      var _ = timer.schedule(() -> endStep(end), delay, TimeUnit.NANOSECONDS);
     }
   }
 
@@ -213,7 +213,7 @@ final class EngineCore {
         if (generation.isReady()) {
           tokens++;
           if (generation.advance()) {
-            var unused = batch.remove(generation);
+            var _ = batch.remove(generation);
             completed++;
           }
         }

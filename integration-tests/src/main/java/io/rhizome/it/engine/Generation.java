@@ -111,7 +111,7 @@ final class Generation {
   }
 
   private void write(HttpObject part) {
-    var unused = channel.writeAndFlush(part);
+    var _ = channel.writeAndFlush(part);
   }
 
   private ByteBuf bytes(String text) {

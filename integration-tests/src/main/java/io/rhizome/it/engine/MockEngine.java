@@ -145,7 +145,7 @@ public final class MockEngine implements AutoCloseable {
   /** Closes all connections, and fails every later request until {@link #fail} repairs it. */
   public void crash() {
     run(() -> {
-      var unused = connections.close();
+      var _ = connections.close();
       core.fail(Fault.FAIL);
     });
   }
@@ -214,13 +214,13 @@ public final class MockEngine implements AutoCloseable {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      var unused = context.close();
+      var _ = context.close();
     }
   }
 
   private void control(Map<String, List<String>> changes) {
     if (changes.containsKey("disconnect")) {
-      var unused = connections.close();
+      var _ = connections.close();
     }
     for (String fault : changes.getOrDefault("fault", List.of())) {
       core.fail(Fault.valueOf(fault.toUpperCase(Locale.ROOT)));

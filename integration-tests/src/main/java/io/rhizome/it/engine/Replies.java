@@ -32,7 +32,7 @@ final class Replies {
     if (status == 503) {
       response.headers().set(HttpHeaderNames.RETRY_AFTER, 1);
     }
-    var unused = channel.writeAndFlush(response);
+    var _ = channel.writeAndFlush(response);
   }
 
   /** Sends an error in the OpenAI format. */

@@ -95,9 +95,11 @@ public final class ConsoleImages {
 
   private static void pushTimer(WanNode node, String name, int millis)
       throws IOException, InterruptedException {
-    String command =
-        "model push --engine timer --name %s --param service_millis=%d --input x:FP32[-1] --output y:FP32[-1]";
-    node.operate(command.formatted(name, millis).split(" "));
+
+    node.operate(
+        "model push --engine timer --name %s --param service_millis=%d --input x:FP32[-1] --output y:FP32[-1]"
+            .formatted(name, millis)
+            .split(" "));
   }
 
   private static void saveImages(Checkout checkout, WanMesh mesh, String... views)

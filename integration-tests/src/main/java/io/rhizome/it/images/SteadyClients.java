@@ -25,7 +25,7 @@ final class SteadyClients implements AutoCloseable {
         System.nanoTime(),
         1_000_000_000L / perSecond,
         number -> {
-          var unused = entry.http().sendAsync(request, HttpResponse.BodyHandlers.discarding());
+          var _ = entry.http().sendAsync(request, HttpResponse.BodyHandlers.discarding());
           return true;
         });
   }

@@ -113,7 +113,7 @@ final class ChartCluster implements AutoCloseable {
       CompletionService<Integer> starts = new ExecutorCompletionService<>(threads);
       for (int ordinal = 0; ordinal < replicas(); ordinal++) {
         int own = ordinal;
-        var unused =
+        var _ =
             starts.submit(() -> {
               start(own);
               return own;

@@ -54,7 +54,7 @@ final class PolicyDiskIT {
     policy.apply(1, "before").orThrow();
     policy.awaitSite(CRAMPED, "before");
 
-    var unused = disk().fill();
+    var _ = disk().fill();
     policy.applySoon(1, "while-full");
     Awaitility.await()
         .atMost(LIMIT)

@@ -131,12 +131,12 @@ final class CudaStubIT {
   }
 
   private static HttpResponse<String> infer(OneNode one, int width) throws Exception {
-    String request =
-        """
-        {"inputs": [{"name": "x", "datatype": "FP32", "shape": [1, %d], "data": %s}]}
-        """;
+
     return OneNode.send(
         one.url() + "/v2/models/linear/versions/1/infer",
-        request.formatted(width, Collections.nCopies(width, 1)));
+        """
+        {"inputs": [{"name": "x", "datatype": "FP32", "shape": [1, %d], "data": %s}]}
+        """
+            .formatted(width, Collections.nCopies(width, 1)));
   }
 }

@@ -138,7 +138,7 @@ final class HomeIT {
   void oneCommandUpgradesBothNodes() throws Exception {
     desktop.startOllama(engines, "smol");
     laptop.startOllama(engines, "tiny");
-    var unused = threeCommandsLeadToAnAnswer();
+    var _ = threeCommandsLeadToAnAnswer();
     LaterReleases.Tree release = releases.next();
 
     String upgraded = desktop.type("rhizome upgrade " + releases.pack(release, ".tar")).finish();

@@ -141,7 +141,7 @@ final class HomeMachine {
             .filter(each -> each.info().command().orElse("").matches(".*/(java|ollama)"))
             .map(each -> Long.toString(each.pid()))
             .collect(Collectors.joining(" "));
-    var unused = Command.run(home, LIMIT, List.of("sh", "-c", "kill -" + signal + " " + ids));
+    var _ = Command.run(home, LIMIT, List.of("sh", "-c", "kill -" + signal + " " + ids));
   }
 
   /** Returns the commands and the output of all terminals. */

@@ -78,7 +78,7 @@ final class GuideReader {
   private String run(String command) throws IOException {
     for (Rule due : preparations.stream().filter(rule -> rule.matches(command)).toList()) {
       preparations.remove(due);
-      var unused = due.step().run(command);
+      var _ = due.step().run(command);
     }
     for (Rule rule : rules) {
       if (rule.matches(command)) {

@@ -55,7 +55,7 @@ final class DriftIT {
 
       int[] ones = IntStream.range(0, digits.size()).filter(i -> digits.label(i) == 1).toArray();
       for (int i = 0; i < 400; i++) {
-        var unused =
+        var _ =
             mesh.client(INSIDE)
                 .infer(digits.imageRequest(ones[i % ones.length]), Duration.ofSeconds(30));
       }

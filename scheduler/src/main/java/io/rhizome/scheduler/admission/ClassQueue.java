@@ -136,7 +136,7 @@ final class ClassQueue<W> {
     if (found == null) {
       return Optional.empty();
     }
-    boolean unused = remove(found);
+    var _ = remove(found);
     return Optional.of(found);
   }
 

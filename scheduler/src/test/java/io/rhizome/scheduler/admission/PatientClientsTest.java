@@ -56,7 +56,7 @@ class PatientClientsTest {
   }
 
   private void leave(Ticket<Runnable> ticket) {
-    boolean unused = admission.cancel(time.now(), ticket);
+    var _ = admission.cancel(time.now(), ticket);
   }
 
   @Test

@@ -19,7 +19,7 @@ class SharedCallsTest {
   private Ticket<String> offered(
       String work, String tenant, Priority priority, @Nullable Batch batch) {
     Ticket<String> ticket = new Ticket<>("minilm", tenant, priority, 10 * SECOND, batch, work);
-    var unused = admission.offer(0, ticket);
+    var _ = admission.offer(0, ticket);
     return ticket;
   }
 

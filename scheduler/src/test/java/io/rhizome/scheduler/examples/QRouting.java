@@ -31,7 +31,7 @@ public final class QRouting implements Router {
       Request request, ClusterView view, RandomGenerator random) {
     Candidates all = Candidates.of(request, view);
     Comparator<NodeView> byTime =
-        Comparator.comparing(node ->
+        Comparator.comparingDouble(node ->
             node.estimate(request.bytes()).networkNanos()
                 + q.getOrDefault(new Key(request.model(), node.id()), 0.0));
     return (random.nextInt(20) == 0 ? all.draw(random) : all.all().stream().min(byTime))

@@ -49,7 +49,7 @@ final class RolloutTest {
     RolloutView.Host host = new RolloutView.Host(first.id, "a", "a", Set.of(1L), Set.of(1L));
     RolloutView view = new RolloutView(host, List.of(host), 9, Set.of(1L));
 
-    var unused =
+    var _ =
         first.rollout.onRound(
             Long.MAX_VALUE / 2, view, VersionSample.EMPTY, VersionSample.EMPTY, Agreement.EMPTY);
 

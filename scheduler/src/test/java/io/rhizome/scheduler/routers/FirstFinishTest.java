@@ -49,14 +49,14 @@ class FirstFinishTest {
             Views.bare(number),
             MILLI,
             new Load(inFlight, 1, queueNanos + forecast.queuedLoadNanos(), service));
-    var unused = forecast.loaded() ? views.holder(node, 1) : views.evicted(node, 1);
+    var _ = forecast.loaded() ? views.holder(node, 1) : views.evicted(node, 1);
     history.onForecast(0, node.id(), forecast);
   }
 
   private ClusterView view(int entry) {
     ClusterView view = views.at(0).from(entry);
     PromptLookup lookup = new PromptLookup(prompt, history);
-    var unused = lookup.begin(Draws.REQUEST, view, new EngineCache(index, Views.MODEL));
+    var _ = lookup.begin(Draws.REQUEST, view, new EngineCache(index, Views.MODEL));
     return lookup.over(view);
   }
 

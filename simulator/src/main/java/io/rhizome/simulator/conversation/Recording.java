@@ -80,7 +80,7 @@ public final class Recording {
     long[] firstTokenNanos = {0};
     List<Integer> blocks =
         Collections.nCopies(real.inputTokens() / TraceRequest.BLOCK_TOKENS + 1, 0);
-    var unused =
+    var _ =
         engine.run(
             new TraceRequest(0, real.inputTokens(), real.outputTokens(), blocks),
             () -> firstTokenNanos[0] = time.nowNanos() - sentNanos,

@@ -232,7 +232,7 @@ public final class Links implements Carrier {
   private void sendPing(Transit ping) {
     Order order = ping.order;
     if (!countDatagram(order.from(), order.to(), ping.bytes)) {
-      boolean unused = sendAgain(ping, 0, false);
+      var _ = sendAgain(ping, 0, false);
       return;
     }
     after(
@@ -480,7 +480,7 @@ public final class Links implements Carrier {
   private void lose(Transit transit, DropReason reason, long crossedBytes) {
     record(transit, reason);
     if (transit.order.connected() && retransmits(transit.order)) {
-      boolean unused = sendAgain(transit, crossedBytes, true);
+      var _ = sendAgain(transit, crossedBytes, true);
     }
   }
 

@@ -77,11 +77,11 @@ final class Arrivals {
     for (RecordedRequest request : world.inputs().trace()) {
       try {
         if (!request.site().isEmpty()) {
-          var unused =
+          var _ =
               layout.site("workload.trace, unless workload.columns.site is none", request.site());
         }
         if (!request.model().isEmpty()) {
-          var unused = world.model("workload.trace", request.model());
+          var _ = world.model("workload.trace", request.model());
         }
       } catch (UnknownNameException e) {
         throw e.inTrace();

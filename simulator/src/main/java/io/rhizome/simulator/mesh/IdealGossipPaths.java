@@ -41,8 +41,7 @@ final class IdealGossipPaths {
 
   private void count(Step last, int bytes) {
     for (Step step = last; step.before() != null; step = step.before()) {
-      boolean unused =
-          run.links.countDatagram(step.before().site().number(), step.site().number(), bytes);
+      var _ = run.links.countDatagram(step.before().site().number(), step.site().number(), bytes);
     }
   }
 

@@ -37,7 +37,7 @@ final class MeshTimeline {
    */
   void check() {
     for (int i = 0; i < world.scenario().timeline().size(); i++) {
-      var unused = effect(i);
+      var _ = effect(i);
     }
   }
 
@@ -67,7 +67,7 @@ final class MeshTimeline {
     }
     MeshEvent.ModelLoad load = step.load();
     if (load != null) {
-      var unused = world.model(field + ".load.model", load.model());
+      var _ = world.model(field + ".load.model", load.model());
       List<Machine> machines = layout.selectWorkers(field + ".load.on", load.on());
       return new Effect(
           run -> machines.forEach(machine -> run.node(machine).loadByHand(load.model())),

@@ -81,7 +81,7 @@ public final class MeshWorld {
   }
 
   private void add(String field, ModelSetup model) {
-    var unused = layout.selectWorkers(field + ".holders", model.holders());
+    var _ = layout.selectWorkers(field + ".holders", model.holders());
     for (String name : model.names()) {
       if (models.put(name, model) != null) {
         throw new IllegalArgumentException(field + ": '" + name + "' appears twice; rename one");

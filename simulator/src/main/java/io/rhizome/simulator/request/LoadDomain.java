@@ -130,7 +130,7 @@ public final class LoadDomain {
   }
 
   void onFailure(NodeId peer, boolean connection) {
-    boolean unused = peers.onFailure(node.nowNanos(), peer, connection);
+    var _ = peers.onFailure(node.nowNanos(), peer, connection);
   }
 
   /** Both ends of one probe. */
@@ -167,7 +167,7 @@ public final class LoadDomain {
       EngineRunner engine = asked.runner instanceof EngineRunner held ? held : null;
       CacheReport cached = engine == null || prompt.isEmpty() ? null : engine.cache.report(prompt);
       Forecast forecast = engine == null ? null : engine.forecast();
-      Message unused =
+      Message _ =
           call.reply(
               PROBE_BYTES,
               Trail.at(there.site()),

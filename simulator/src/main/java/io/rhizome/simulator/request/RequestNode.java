@@ -19,6 +19,8 @@ public abstract class RequestNode {
   final Fabric fabric;
   final SplittableRandom random;
   final Resilience resilience = Resilience.defaults();
+
+  @SuppressWarnings("this-escape") // ColdLoads only stores the reference.
   final ColdLoads coldLoads = new ColdLoads(this);
 
   /** The requests that this node works on, the oldest first. */

@@ -392,7 +392,7 @@ public final class SimRequest implements DispatchDriver.Port {
 
     @Override
     public void onFirstToken() {
-      Message unused = reply(this::receiveFirstToken);
+      Message _ = reply(this::receiveFirstToken);
     }
 
     private void receiveFirstToken() {
@@ -437,7 +437,7 @@ public final class SimRequest implements DispatchDriver.Port {
 
     @Override
     public void onReset() {
-      Message unused = reply(this::broke);
+      Message _ = reply(this::broke);
     }
   }
 }

@@ -55,8 +55,7 @@ public final class WorkerRunner implements ModelRunner {
 
   private void start(Ticket<Work> ticket) {
     Work work = ticket.work();
-    Runnable unused =
-        workers.run(work.nanos(), work.listener()::onStart, ran -> finish(ticket, ran));
+    Runnable _ = workers.run(work.nanos(), work.listener()::onStart, ran -> finish(ticket, ran));
   }
 
   private static void refuse(Ticket<Work> ticket, Failure.Kind kind, String why) {

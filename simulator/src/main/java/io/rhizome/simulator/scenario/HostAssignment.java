@@ -83,7 +83,7 @@ final class HostAssignment {
     for (HostSelector.Range range : hosts.ranges()) {
       chosen.addAll(names.subList(range.first(), range.last() + 1));
     }
-    return chosen;
+    return Collections.unmodifiableList(chosen);
   }
 
   /** Returns the selected nodes that are running. */

@@ -68,12 +68,11 @@ final class Recorder {
     for (SimNode observer : running) {
       for (SimNode subject : running) {
         Status status = observer == subject ? null : observer.statusOf(subject);
-        if (status == Status.ALIVE) {
-          alive++;
-        } else if (status == Status.SUSPECT) {
-          suspect++;
-        } else if (status == Status.DEAD) {
-          dead++;
+        switch (status) {
+          case ALIVE -> alive++;
+          case SUSPECT -> suspect++;
+          case DEAD -> dead++;
+          case null, default -> {}
         }
       }
     }

@@ -37,24 +37,22 @@ public final class ScenarioReader {
           "/name", "name: contains a line break or another control character; remove it");
     }
     String kind = yaml.root().path("kind").asText("gossip");
-    switch (kind) {
+    return switch (kind) {
       case "gossip" -> {
         Scenario scenario = YamlRecords.bind(yaml, ScenarioTypes.MAPPER, Scenario.class);
         check(yaml, scenario);
-        return scenario;
+        yield scenario;
       }
-      case "routing" -> {
-        return YamlRecords.bind(yaml, ScenarioTypes.MAPPER, RoutingScenario.class);
-      }
+      case "routing" -> YamlRecords.bind(yaml, ScenarioTypes.MAPPER, RoutingScenario.class);
       case "mesh" -> {
         MeshScenario scenario = YamlRecords.bind(yaml, ScenarioTypes.MAPPER, MeshScenario.class);
         requireDistinctLinks(yaml, scenario.graph());
-        return scenario;
+        yield scenario;
       }
       default ->
           throw yaml.refuse(
               "/kind", "kind: unknown kind '%s'; write mesh, routing or gossip".formatted(kind));
-    }
+    };
   }
 
   private static void requireDistinctLinks(YamlDocument yaml, @Nullable GraphSetup graph) {

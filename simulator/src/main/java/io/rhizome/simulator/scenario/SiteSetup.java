@@ -30,7 +30,7 @@ public record SiteSetup(
     at = SetupFields.list(at);
     SetupFields.require(
         at.isEmpty() || at.size() == 2, "at needs latitude and longitude, such as [52.5, 13.4]");
-    Position unused = position(at);
+    var _ = position(at);
     tier = tier == null || tier.isEmpty() ? "edge" : tier;
     region = SetupFields.or(region, "");
     users = SetupFields.number("users", users, 1, 0, 1e15);

@@ -38,7 +38,7 @@ class BatchingEngineTest {
 
   private List<String> run(BatchingEngine engine, int... blocks) {
     for (int block : blocks) {
-      var unused = send(engine, block);
+      var _ = send(engine, block);
     }
     while (events.runNext(Long.MAX_VALUE)) {
       // Runs until the engine is idle.

@@ -61,7 +61,7 @@ class RoutingMeshTest {
             arrived.add(call.arrivedNanos());
           }
         };
-    RequestStatistics unused = trial.run(4, 9, RoutingPolicy.of("random"), watch);
+    var _ = trial.run(4, 9, RoutingPolicy.of("random"), watch);
 
     Demand demand = new Demand(4, trial.plan(), trial.setup().serviceNanos(), 0);
     List<Long> drawn = new ArrayList<>();

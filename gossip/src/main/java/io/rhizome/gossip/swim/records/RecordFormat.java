@@ -52,7 +52,7 @@ public final class RecordFormat {
           int max = in.get() & 0xff;
           Endpoint mesh = readEndpoint(in);
           Endpoint api = readEndpoint(in);
-          var unused = text(in, in.get() & 0xff);
+          var _ = text(in, in.get() & 0xff);
           List<NodeId> relays = new ArrayList<>();
           for (int left = in.get() & 0xff; left > 0; left--) {
             byte[] relay = new byte[NodeId.BYTES];

@@ -129,6 +129,7 @@ final class Population {
     watches = List.copyOf(more);
   }
 
+  @SuppressWarnings("ReferenceEquality") // Only the same instance counts.
   void unwatch(Watch watch) {
     watches = watches.stream().filter(other -> other != watch).toList();
   }

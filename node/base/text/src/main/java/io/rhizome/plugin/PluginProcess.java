@@ -88,7 +88,7 @@ public final class PluginProcess implements AutoCloseable {
   public void finish() throws IOException {
     List<ProcessHandle> descendants = process.descendants().toList();
     process.getOutputStream().close();
-    boolean unused = awaitExit();
+    var _ = awaitExit();
     descendants.forEach(ProcessHandle::destroyForcibly);
   }
 
@@ -106,7 +106,7 @@ public final class PluginProcess implements AutoCloseable {
       List<ProcessHandle> descendants = process.descendants().toList();
       process.toHandle().destroyForcibly();
       descendants.forEach(ProcessHandle::destroyForcibly);
-      boolean unused = awaitExit();
+      var _ = awaitExit();
     }
   }
 

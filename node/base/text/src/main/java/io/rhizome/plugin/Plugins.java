@@ -64,7 +64,7 @@ public final class Plugins {
       return registry.apply(ServiceLoader.load(service, loader).stream().toList());
     } catch (ServiceConfigurationError | LinkageError | RuntimeException e) {
       throw new ConfigException(
-          "a plug-in cannot be used: %s%s; check its META-INF/services/%s, and build it against this release with --release 17"
+          "a plug-in cannot be used: %s%s; check its META-INF/services/%s, and build it against this release with --release 25"
               .formatted(
                   e.getMessage(),
                   e.getCause() == null ? "" : " (" + e.getCause() + ")",

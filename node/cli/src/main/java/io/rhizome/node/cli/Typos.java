@@ -47,7 +47,7 @@ final class Typos {
     for (CommandLine noun : CommandTree.verbs(root)) {
       noun.getSubcommands()
           .forEach((name, verb) -> {
-            lines.computeIfAbsent(name, unused -> new ArrayList<>()).add(line(verb));
+            lines.computeIfAbsent(name, _ -> new ArrayList<>()).add(line(verb));
             if (name.equals("ls")) {
               lines.put(noun.getCommandName() + "s", List.of(line(verb)));
             }

@@ -139,7 +139,7 @@ final class CommandRulesTest {
       noun.getSubcommands()
           .forEach((word, verb) ->
               lines
-                  .computeIfAbsent(word, unused -> new ArrayList<>())
+                  .computeIfAbsent(word, _ -> new ArrayList<>())
                   .add(verb.getCommandSpec().qualifiedName(" ")));
     }
     lines.keySet().removeAll(root.getSubcommands().keySet());

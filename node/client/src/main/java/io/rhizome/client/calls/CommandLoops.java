@@ -39,7 +39,7 @@ public final class CommandLoops {
   private static synchronized void end() {
     commandRuns = false;
     if (loops != null) {
-      var unused = loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+      var _ = loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
       loops = null;
     }
   }

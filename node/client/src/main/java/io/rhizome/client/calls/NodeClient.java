@@ -63,7 +63,6 @@ import io.rhizome.v1.RequestServiceGrpc;
 import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.ShowModelRequest;
 import io.rhizome.v1.StatusRequest;
-import io.rhizome.v1.StatusResponse;
 import io.rhizome.v1.StoreServiceGrpc;
 import io.rhizome.v1.SupportServiceGrpc;
 import io.rhizome.v1.TailPipelineRequest;
@@ -169,10 +168,10 @@ public final class NodeClient implements AutoCloseable {
     try {
       NodeClient through = new NodeClient(this, peer, !peer.getSelf());
       if (peer.getSelf()) {
-        ChallengeResponse unused = through.challenge();
+        var _ = through.challenge();
       } else {
         // A signed call shows that the whole path to the peer works.
-        StatusResponse unused = through.admin().status(StatusRequest.getDefaultInstance());
+        var _ = through.admin().status(StatusRequest.getDefaultInstance());
       }
       return through;
     } catch (StatusRuntimeException e) {
@@ -196,7 +195,7 @@ public final class NodeClient implements AutoCloseable {
         new NodeClient(
             address.forPeer(peer), credentials.expecting(NodeId.parse(peer.getNodeId())));
     try {
-      ChallengeResponse unused = direct.challenge();
+      var _ = direct.challenge();
       return direct;
     } catch (RuntimeException e) {
       direct.close();

@@ -45,7 +45,7 @@ public record ReleaseUpload(NodeClient client, Identity operator, UploadProgress
               .filter(file -> answer.getMissingFilesList().contains(file.name()))
               .toList();
       long sent = write(call, missing, files);
-      var unused = call.read();
+      var _ = call.read();
       return sent;
     } catch (IOException | InterruptedException | RuntimeException e) {
       call.cancel("the client stopped sending", e);

@@ -147,7 +147,7 @@ public final class EntryDriver<C> implements AutoCloseable {
   }
 
   private void every(long millis, Runnable task) {
-    var unused = timer.scheduleWithFixedDelay(task, 0, millis, TimeUnit.MILLISECONDS);
+    var _ = timer.scheduleWithFixedDelay(task, 0, millis, TimeUnit.MILLISECONDS);
   }
 
   void execute(Runnable task) {

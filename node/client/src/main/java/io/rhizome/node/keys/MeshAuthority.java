@@ -192,7 +192,7 @@ public final class MeshAuthority {
       throws IOException {
     Path key = directory.resolve(KEY_FILE);
     boolean current = Files.exists(key) && Files.exists(directory.resolve(CERTIFICATE_FILE));
-    var unused = Identity.loadOrCreate(key);
+    var _ = Identity.loadOrCreate(key);
     MeshAuthority authority = load(key);
     if (authority.root == null) {
       authority = authority.withChain(chain.get()).orElse(authority);

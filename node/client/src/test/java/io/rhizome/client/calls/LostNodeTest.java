@@ -38,7 +38,7 @@ class LostNodeTest {
     try (Socket connection = port.accept()) {
       connection.getOutputStream().write(SETTINGS);
       // The probe ends first. A client sends this much only with its call.
-      var unused = connection.getInputStream().readNBytes(128);
+      var _ = connection.getInputStream().readNBytes(128);
     } catch (IOException reset) {
       // The probe has left the frame unread.
     }

@@ -42,7 +42,7 @@ class NameConstraintsTest {
 
   @BeforeEach
   void createAuthority() throws IOException {
-    var unused = MeshAuthority.create(dir, NameScope.of(List.of("mesh.example", "203.0.113.7")));
+    var _ = MeshAuthority.create(dir, NameScope.of(List.of("mesh.example", "203.0.113.7")));
     key = Identity.load(dir.resolve(MeshAuthority.KEY_FILE));
     root = dir.resolve(MeshAuthority.CERTIFICATE_FILE);
   }

@@ -133,7 +133,7 @@ public final class Node implements AutoCloseable {
     this.config = config;
     this.shutdown = shutdown;
     Plugins.use(config.plugins());
-    var unused = KnownRules.get(); // A broken plug-in stops the start before any port is open.
+    var _ = KnownRules.get(); // A broken plug-in stops the start before any port is open.
     LogFormat.apply(config.telemetry().jsonLogs());
     shutdown.add(DirectoryLock.acquire(config.data()));
     Housekeeping.attempt(() -> PrivateDirectory.create(config.data().resolve("models")));

@@ -157,7 +157,7 @@ final class AttachedEngine {
       }
       thorough = health.isInDoubt(clock.getAsLong(), running);
     }
-    var unused =
+    var _ =
         inspector
             .inspect(thorough)
             .thenAccept(found -> {
@@ -203,7 +203,7 @@ final class AttachedEngine {
             .put("model", model.requestName())
             .put("keep_alive", 0)
             .toString();
-    var unused =
+    var _ =
         http.post(settings.address(), settings.key(), "/api/generate", body, TEST_TIME)
             .thenAccept(page -> {
               if (page.status() != 200) {

@@ -160,7 +160,7 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
   private static AdaptedRequest through(
       AdaptedRequest adapted, Function<ResponseListener, StreamHandle> engine) {
     return new AdaptedRequest(
-        adapted.request(), (unused, listener) -> adapted.relay().start(engine, listener));
+        adapted.request(), (_, listener) -> adapted.relay().start(engine, listener));
   }
 
   private InstantSource wall() {

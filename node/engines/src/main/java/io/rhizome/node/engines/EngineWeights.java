@@ -232,7 +232,7 @@ final class EngineWeights {
         new WeightsKeeper.Facts(silent::contains, ports.isRevoked(), heard, nowMillis());
     names.keySet().forEach(name -> keeper.review(name, holders(name), facts));
     if (!heard && !names.isEmpty()) {
-      var unused = heard().thenRun(this::markStale);
+      var _ = heard().thenRun(this::markStale);
     }
     file.save(keeper.held());
     List<Own> all = names.values().stream().flatMap(List::stream).toList();
@@ -243,7 +243,7 @@ final class EngineWeights {
             || keeper.held().stream().anyMatch(WeightsKeeper.Held::awaitsPeer);
     for (Own own : all) {
       if (isWorthProbing(own)) {
-        var unused = probe(own);
+        var _ = probe(own);
       }
     }
   }

@@ -14,5 +14,5 @@ import java.util.Comparator;
  */
 record Offer(AttachedEngine engine, EngineModel model, Load load, double correctionNanos) {
   static final Comparator<Load> SOONEST =
-      Comparator.comparing(load -> load.queueNanos() + load.serviceNanos());
+      Comparator.comparingLong(load -> load.queueNanos() + load.serviceNanos());
 }

@@ -37,7 +37,7 @@ final class OllamaResponse implements EngineConnection.Receiver {
   OllamaResponse(EventLoop loop, boolean headOnly, Consumer<JsonNode> onLine) {
     this.headOnly = headOnly;
     this.onLine = onLine;
-    var unused = answer.whenCompleteAsync((value, failure) -> disconnect(), loop);
+    var _ = answer.whenCompleteAsync((value, failure) -> disconnect(), loop);
   }
 
   /** Returns the answer. Ending this future early closes the connection, which stops Ollama. */

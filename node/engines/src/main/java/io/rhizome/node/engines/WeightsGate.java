@@ -75,7 +75,7 @@ final class WeightsGate {
       if (weights.of(name).vectors().isPresent()) {
         compare(offers, call);
       } else {
-        var unused = weights.heard().thenRun(() -> compare(offers, call));
+        var _ = weights.heard().thenRun(() -> compare(offers, call));
       }
       return call;
     }
@@ -133,7 +133,7 @@ final class WeightsGate {
       return;
     }
     CompletableFuture<VectorProbes.Result> probe = weights.probe(own);
-    var unused =
+    var _ =
         probe.thenAccept(result -> {
           if (mayEmbed(own, result)) {
             List<Offer> fit = new ArrayList<>(List.of(offers.get(0)));
@@ -256,7 +256,7 @@ final class WeightsGate {
         return true;
       }
       call.cancel();
-      var unused = refuseRequest();
+      var _ = refuseRequest();
       return false;
     }
 

@@ -160,7 +160,7 @@ class EngineForecasterTest {
     report("b");
     assertThat(forecaster.forecast(model("a", false), 0).interrupts()).isFalse();
     assertThat(forecaster.forecast(model("a", false), 0).reloadNanos()).isPositive();
-    var unused = send(model("b", true));
+    var _ = send(model("b", true));
     assertThat(forecaster.forecast(model("a", false), 0).interrupts()).isTrue();
   }
 

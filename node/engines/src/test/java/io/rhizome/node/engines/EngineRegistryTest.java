@@ -716,9 +716,12 @@ class EngineRegistryTest {
     BlockingQueue<String> tokens = new LinkedBlockingQueue<>(List.of("one"));
     ScriptedServer server =
         new ScriptedServer((out, self) -> {
-          boolean streams = self.current().startsWith("POST");
-          write(out, streams ? ScriptedServer.STREAM_HEAD : answer("200 OK", list));
-          while (streams) {
+          if (!self.current().startsWith("POST")) {
+            write(out, answer("200 OK", list));
+            return;
+          }
+          write(out, ScriptedServer.STREAM_HEAD);
+          while (true) {
             write(out, ScriptedServer.chunk(tokens.take()));
           }
         });

@@ -149,7 +149,7 @@ public final class Ffmpeg {
     CompletableFuture<Process> exit =
         process.onExit().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS);
     // Unlike the process itself, its handle leaves the output open for the reader.
-    var unused = exit.whenComplete((ended, late) -> process.toHandle().destroyForcibly());
+    var _ = exit.whenComplete((ended, late) -> process.toHandle().destroyForcibly());
     try (InputStream output = process.getInputStream()) {
       int length = output.readNBytes(into, 0, into.length);
       if (length < into.length && process.waitFor() != 0) {

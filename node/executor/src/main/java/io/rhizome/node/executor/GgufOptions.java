@@ -117,7 +117,7 @@ public record GgufOptions(
             "GGUF models have no parameter '%s'; use one of %s".formatted(name, NAMES));
       }
     }
-    var unused = of(parameters);
+    var _ = of(parameters);
   }
 
   /** Ignores unknown parameters, because one placement may set them for several engines. */

@@ -67,7 +67,7 @@ public record ItemResult(int item, Kind kind, byte[] value) {
   public static ItemResult error(int item, String why, int mostBytes) {
     ByteBuffer bounded = ByteBuffer.allocate(mostBytes);
     // An encoder stops before the first character that does not fit.
-    var unused =
+    var _ =
         StandardCharsets.UTF_8
             .newEncoder()
             .onMalformedInput(CodingErrorAction.REPLACE)

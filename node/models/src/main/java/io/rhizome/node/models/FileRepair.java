@@ -54,7 +54,7 @@ final class FileRepair {
     if (scheduled.add(digest)) {
       LOG.warn(
           "{}: verifying the file, and repairing it from peers if necessary", sign.getMessage());
-      var unused =
+      var _ =
           downloads
               .submit("repair of file " + digest.shortName(), () -> repair(digest))
               .whenComplete((done, failure) -> scheduled.remove(digest));

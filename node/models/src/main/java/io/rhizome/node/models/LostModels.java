@@ -81,7 +81,7 @@ public final class LostModels {
 
   private void fetch(String name, ModelVersion version) {
     Digest id = version.manifest();
-    var unused =
+    var _ =
         downloads
             .withFiles(
                 "repair of '" + name + "'",

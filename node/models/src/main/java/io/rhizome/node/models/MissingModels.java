@@ -68,7 +68,7 @@ public final class MissingModels {
 
   /** Starts to count the models that policy names as known. */
   public void watch(PolicyStore store) {
-    var unused = PolicyWatcher.ofKinds(store, KINDS::contains, this::applyPolicy);
+    var _ = PolicyWatcher.ofKinds(store, KINDS::contains, this::applyPolicy);
   }
 
   private void applyPolicy(PolicySnapshot policy) {

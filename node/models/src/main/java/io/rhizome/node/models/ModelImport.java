@@ -105,7 +105,7 @@ final class ModelImport {
       requireFiles(manifest);
       loader.load(manifest, inventory.device(manifest), GpuClaim.BY_HAND, progress -> {});
       if (check != null) {
-        var unused = check.run(manifest);
+        var _ = check.run(manifest);
       }
       takeRoom(manifest);
       inventory.keep(manifest);

@@ -103,7 +103,7 @@ public final class ModelIntake implements AutoCloseable {
   public void keep(Commit commit) throws ModelException {
     String what = "storing a bundle";
     try {
-      var unused =
+      var _ =
           BoundedWait.forResult(operations.submit(what, () -> keepAll(commit)), KEEP_LIMIT, what);
     } catch (ExecutionException e) {
       throw BoundedWait.cause(e) instanceof ModelException known
@@ -111,7 +111,7 @@ public final class ModelIntake implements AutoCloseable {
           : new ModelException(Code.STORAGE, what + ": " + e.getMessage(), e);
     }
     for (SignedManifest each : expected) {
-      int unused = downloads.cancel(each.manifest().name(), each.manifest().version(), false);
+      var _ = downloads.cancel(each.manifest().name(), each.manifest().version(), false);
     }
   }
 

@@ -316,8 +316,7 @@ public final class Models implements ReadyModels, AutoCloseable {
         manifest -> {
           unpinIfNew(manifest);
           if (warm) {
-            var unused =
-                loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_USE, progress);
+            var _ = loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_USE, progress);
           } else if (!inventory.isServed(manifest)) {
             inventory.evict(manifest);
           }
@@ -353,7 +352,7 @@ public final class Models implements ReadyModels, AutoCloseable {
               inventory.versions(name, 0).stream().filter(inventory::isServed).toList();
           if (served.isEmpty() || served.stream().anyMatch(inventory::isLoaded)) {
             inventory.pinPushed(manifest);
-            var unused =
+            var _ =
                 loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_USE, progress -> {});
           } else if (!inventory.isServed(manifest)) {
             inventory.setPinned(manifest, false);
@@ -411,7 +410,7 @@ public final class Models implements ReadyModels, AutoCloseable {
     inventory.retire(overruled);
     engine.unload(overruled);
     if (warm) {
-      var unused = loadAndServe(chosen, inventory.device(chosen), GpuClaim.BY_USE, progress -> {});
+      var _ = loadAndServe(chosen, inventory.device(chosen), GpuClaim.BY_USE, progress -> {});
     } else if (!inventory.isServed(chosen)) {
       inventory.evict(chosen);
     }
@@ -567,7 +566,7 @@ public final class Models implements ReadyModels, AutoCloseable {
         && !inventory.numbers(name, 0).isEmpty()
         && fetcher.advertised(name, version).isEmpty()
         && inventory.numbers(name, version).isEmpty()) {
-      var unused = peers.far().findModel(name, version);
+      var _ = peers.far().findModel(name, version);
     }
   }
 
@@ -866,8 +865,7 @@ public final class Models implements ReadyModels, AutoCloseable {
           inventory.evict(manifest);
           continue;
         }
-        var unused =
-            loadAndServe(manifest, inventory.device(manifest), GpuClaim.NONE, progress -> {});
+        var _ = loadAndServe(manifest, inventory.device(manifest), GpuClaim.NONE, progress -> {});
         reloaded++;
       } catch (DamagedFileException | NoSuchFileException e) {
         onLost(manifest.id(), String.valueOf(e.getMessage()));
@@ -894,8 +892,7 @@ public final class Models implements ReadyModels, AutoCloseable {
 
   private SignedManifest serveAsBefore(SignedManifest manifest) throws ModelException, IOException {
     if (inventory.previouslyLoaded().contains(manifest.id())) {
-      var unused =
-          loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_USE, progress -> {});
+      var _ = loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_USE, progress -> {});
     }
     return manifest;
   }
@@ -916,7 +913,7 @@ public final class Models implements ReadyModels, AutoCloseable {
     requireRights(manifest.manifest().name());
     boolean isNew = imports.commitAndLoad(manifest, staged, check);
     if (!isNew && check != null) {
-      var unused = trials.run(manifest, check);
+      var _ = trials.run(manifest, check);
     }
     inventory.pinPushed(manifest);
     if (!isNew) {

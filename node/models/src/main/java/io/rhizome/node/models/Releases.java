@@ -129,7 +129,7 @@ public final class Releases {
 
   /** Stops all fetches. What has arrived is kept. */
   public void cancelFetches() {
-    var unused = downloads.cancel(Release.NAME, 0, false);
+    var _ = downloads.cancel(Release.NAME, 0, false);
   }
 
   /**
@@ -184,7 +184,7 @@ public final class Releases {
           Code.UNTRUSTED, "no operator signed " + manifest + "; sign it with an operator's key");
     }
     try {
-      var unused = Release.of(manifest.manifest());
+      var _ = Release.of(manifest.manifest());
       return manifest;
     } catch (IllegalArgumentException e) {
       throw new ModelException(Code.INVALID, String.valueOf(e.getMessage()), e);
@@ -203,7 +203,7 @@ public final class Releases {
     } else if (get(manifest.id()).isEmpty()) {
       inventory.replaceSignature(manifest);
     }
-    var unused =
+    var _ =
         deleteUnwanted(other ->
             !other.id().equals(manifest.id()) && platformOf(other).equals(platformOf(manifest)));
     return manifest;

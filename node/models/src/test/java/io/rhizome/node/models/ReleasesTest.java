@@ -141,7 +141,7 @@ final class ReleasesTest {
   void keepsTheWantedReleasesAndTheLatestOtherOne() throws Exception {
     SignedManifest running = push("one");
     wanted.add(running.id());
-    var unused = push("two");
+    var _ = push("two");
     SignedManifest latest = push("three");
 
     assertThat(models.releases().all())

@@ -123,7 +123,7 @@ final class DeviceHealth {
   /** Takes a stored reading, which shows that the device exists, but not that it is alive. */
   synchronized void onRetained(String topic) {
     if (!devices.containsKey(topic)) {
-      var unused = hear(topic);
+      var _ = hear(topic);
     }
   }
 
@@ -260,7 +260,7 @@ final class DeviceHealth {
       set(hear(one.getTopic()), obsolete ? State.WELL : one.getState(), one.getFailures());
     }
     if (devices.isEmpty()) {
-      var unused = hear(firstTopic);
+      var _ = hear(firstTopic);
     }
   }
 }

@@ -253,7 +253,7 @@ final class LocalPipeline implements AutoCloseable {
   private void reopenMessages() {
     if (hasUnopenedMessages()) {
       try {
-        var unused = openMessages();
+        var _ = openMessages();
       } catch (IOException e) {
         log.debug("the queues of pipeline {} still cannot be opened", spec.name(), e);
       }

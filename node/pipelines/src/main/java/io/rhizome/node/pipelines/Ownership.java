@@ -139,7 +139,7 @@ final class Ownership {
             ? owner == null || from.equals(owner)
             : !isOwner() || beatsOurs(from, theirs);
     if (counts) {
-      var unused = set(from, theirs, nowNanos);
+      var _ = set(from, theirs, nowNanos);
     }
   }
 

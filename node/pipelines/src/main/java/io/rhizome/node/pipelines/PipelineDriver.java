@@ -108,7 +108,7 @@ public final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   void start(Consumer<LocalPipeline> afterRound) {
     this.afterRound = afterRound;
     everUsed = Files.exists(factory.queueDirectory());
-    var unused =
+    var _ =
         PolicyWatcher.ofKinds(
             store,
             KIND::equals,
@@ -301,7 +301,7 @@ public final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     for (String name : claims.getByPipelineMap().keySet()) {
       LocalPipeline pipeline = local.all().get(name);
       if (pipeline != null && pipeline.formerOwners.list().contains(peer)) {
-        var unused =
+        var _ =
             answer.thenAcceptAsync(
                 received -> {
                   // The terms come first, because the end of the wait starts queued messages.

@@ -203,7 +203,7 @@ final class PipelineRun implements AutoCloseable {
 
   private void begin(Task task) {
     if (!events.needsNoSteps(task.input) && !isUnchanged(task.input)) {
-      var unused = start(task).whenComplete((result, failure) -> wake());
+      var _ = start(task).whenComplete((result, failure) -> wake());
     }
   }
 

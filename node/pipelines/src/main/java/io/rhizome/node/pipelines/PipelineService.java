@@ -62,7 +62,7 @@ final class PipelineService extends PipelineServiceGrpc.PipelineServiceImplBase 
 
   /** Ends a call with an answer, or with the status that the work throws or fails with. */
   static <R> void respond(Supplier<CompletableFuture<R>> work, StreamObserver<R> observer) {
-    var unused =
+    var _ =
         CompletableFuture.completedFuture(work)
             .thenCompose(Supplier::get)
             .whenComplete((answer, failure) -> {

@@ -287,7 +287,7 @@ final class PipelineViews {
     Status none =
         Status.UNAVAILABLE.withDescription(
             "no node that answers runs pipeline '" + name + "' now; see `rhizome pipeline status`");
-    var unused =
+    var _ =
         CompletableFuture.allOf(calls)
             .whenComplete(
                 (done, failure) -> first.completeExceptionally(none.asRuntimeException()));

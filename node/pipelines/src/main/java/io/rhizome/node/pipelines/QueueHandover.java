@@ -284,7 +284,7 @@ final class QueueHandover {
         QueuedResults.Builder results =
             QueuedResults.newBuilder().setPipeline(pipeline.spec.name()).setSink(sink);
         batch.records().forEach(result -> results.addResults(ByteString.copyFrom(result)));
-        var unused =
+        var _ =
             peers
                 .call(
                     heirs.getFirst(),

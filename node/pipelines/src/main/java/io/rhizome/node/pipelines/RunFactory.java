@@ -248,7 +248,7 @@ public final class RunFactory {
             ? new StepInput.Payload(input.content(), fields)
             : new StepInput.Picture(frame.image(), spec.name());
     CompletableFuture<StepResult> result = StepRun.start(spec.steps(), whole, ingress);
-    var unused =
+    var _ =
         result.whenComplete((done, failure) -> {
           if (failure instanceof CancellationException) {
             ingress.cancel();

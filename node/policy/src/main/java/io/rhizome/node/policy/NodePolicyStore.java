@@ -74,7 +74,7 @@ public final class NodePolicyStore implements PolicyStore {
               () -> delivered.completeExceptionally(notShown(version)),
               SHOWN_SECONDS,
               TimeUnit.SECONDS);
-      var unused = delivered.whenComplete((done, failure) -> limit.cancel(false));
+      var _ = delivered.whenComplete((done, failure) -> limit.cancel(false));
     }
     return delivered.thenApply(done -> version);
   }

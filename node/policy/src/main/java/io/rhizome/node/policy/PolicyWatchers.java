@@ -57,7 +57,7 @@ final class PolicyWatchers {
   CompletableFuture<Void> delivered(long version) {
     Waiter waiter = new Waiter(version, new CompletableFuture<>());
     waiters.add(waiter);
-    var unused = waiter.delivered().whenComplete((done, failure) -> waiters.remove(waiter));
+    var _ = waiter.delivered().whenComplete((done, failure) -> waiters.remove(waiter));
     completeWaiters();
     return waiter.delivered();
   }

@@ -45,7 +45,7 @@ final class MeshRunner implements Variant.Runner {
     this.choices = choices;
     this.agent = agent;
     this.nextHops = nextHops;
-    MeshChoices unused = choices.get();
+    var _ = choices.get();
   }
 
   /**

@@ -138,7 +138,7 @@ public final class RunFiles implements Closeable {
   private void writeQueues(Variant variant, long seed, List<MeshHistory.QueueLength> queues)
       throws IOException {
     String columns = "seed,time_ms,queue,site,to,node,length,bytes";
-    PrintWriter unused = table("queues", columns, variant);
+    var _ = table("queues", columns, variant);
     for (MeshHistory.QueueLength queue : queues) {
       write(
           "queues",
@@ -159,7 +159,7 @@ public final class RunFiles implements Closeable {
   private void writeDrops(Variant variant, long seed, List<MeshHistory.Drop> drops)
       throws IOException {
     String columns = "seed,time_ms,site,to,traffic,bytes,reason,request";
-    PrintWriter unused = table("drops", columns, variant);
+    var _ = table("drops", columns, variant);
     for (MeshHistory.Drop drop : drops) {
       write(
           "drops",

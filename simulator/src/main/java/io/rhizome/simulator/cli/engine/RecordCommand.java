@@ -97,7 +97,7 @@ public final class RecordCommand implements Callable<Integer> {
         new EngineClient(address(), keyFile == null ? "" : TextFiles.read(keyFile).strip());
     String name = model == null ? engine.onlyModel() : model;
     // The first answer may include the time to load the model.
-    List<String> unused = engine.chat(name, 1, input, 2);
+    var _ = engine.chat(name, 1, input, 2);
     PrintWriter err = spec.commandLine().getErr();
     try (BufferedWriter out = Files.newBufferedWriter(file)) {
       out.write(RecordingFile.HEADER + "\n");

@@ -71,7 +71,7 @@ final class PythonNextHops implements NextHopSource {
 
     @Override
     public void onAcknowledged(Packet packet, String neighbour, double elapsedMs, double value) {
-      JsonNode unused = call("on_acknowledged", packet, null, neighbour, elapsedMs, value);
+      var _ = call("on_acknowledged", packet, null, neighbour, elapsedMs, value);
     }
 
     @Override
@@ -85,7 +85,7 @@ final class PythonNextHops implements NextHopSource {
 
     @Override
     public void onAdvert(String neighbour, Map<String, Double> advert) {
-      JsonNode unused = call("on_advert", null, null, neighbour, advert);
+      var _ = call("on_advert", null, null, neighbour, advert);
     }
 
     /** Returns a missing value without a message if the class lacks the method. */

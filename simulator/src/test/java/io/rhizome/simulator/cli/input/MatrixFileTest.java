@@ -94,7 +94,7 @@ class MatrixFileTest {
 
   @Test
   void tellsRowsUnitSpanAndColumns() throws IOException {
-    var unused = read("from,to,provider,rtt_s/a,b,one,0.01/b,a,one,0.03");
+    var _ = read("from,to,provider,rtt_s/a,b,one,0.01/b,a,one,0.03");
 
     assertThat(summaries)
         .singleElement()

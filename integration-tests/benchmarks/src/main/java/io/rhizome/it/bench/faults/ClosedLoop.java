@@ -142,7 +142,7 @@ public final class ClosedLoop implements AutoCloseable {
     private void sweep() {
       PendingRequest call = current;
       if (call != null) {
-        var unused = call.abandonIfLate(System.nanoTime());
+        var _ = call.abandonIfLate(System.nanoTime());
       }
     }
   }

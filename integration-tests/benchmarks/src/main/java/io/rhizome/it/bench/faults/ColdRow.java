@@ -142,7 +142,7 @@ final class ColdRow implements MeshRow<ColdRow.Nodes> {
   /** Returns the answers a second of the warm node. Warms the client and the engine too. */
   private double measureCapacity(NodeProcess node, ChatLoads chats, Scale scale)
       throws IOException, InterruptedException {
-    var unused = start(node, chats);
+    var _ = start(node, chats);
     chats.awaitAnswer(node.httpPort());
     long[] rates = new long[capacityRuns(scale)];
     for (int i = 0; i < rates.length; i++) {

@@ -43,12 +43,12 @@ final class Connection implements AutoCloseable {
 
   /** Runs the task on the event loop after a delay. */
   void schedule(Runnable task, long delayNanos) {
-    var unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+    var _ = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
   }
 
   /** Runs the task periodically on the event loop until the connection is closed. */
   void repeat(Runnable task, long periodNanos) {
-    var unused = loop.scheduleAtFixedRate(task, periodNanos, periodNanos, TimeUnit.NANOSECONDS);
+    var _ = loop.scheduleAtFixedRate(task, periodNanos, periodNanos, TimeUnit.NANOSECONDS);
   }
 
   @Override

@@ -87,7 +87,7 @@ final class FaultMesh implements MeshRow.Workload {
   private void warmUp() throws InterruptedException {
     try (ClosedLoop load = load(new ErrorCounts())) {
       Thread.sleep(WARM_UP.toMillis());
-      var unused = load.stop();
+      var _ = load.stop();
     }
   }
 

@@ -108,7 +108,7 @@ final class LossyTcpRow implements FaultsRow {
         LongAdder chunks = new LongAdder();
         HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         for (int i = 0; i < STREAMS; i++) {
-          var unused = threads.submit(() -> chat(http, mesh, chunks));
+          var _ = threads.submit(() -> chat(http, mesh, chunks));
         }
         Readings readings = compare(mesh, echo, threads, length(scale));
         if (!transfer.isAlive()) {
@@ -152,7 +152,7 @@ final class LossyTcpRow implements FaultsRow {
     long to = from + length.toNanos();
     List<Future<Samples>> plain = new ArrayList<>();
     for (int i = 0; i < CLIENTS; i++) {
-      var unused = threads.submit(() -> answer(echo, mesh.environment().serviceMillis()));
+      var _ = threads.submit(() -> answer(echo, mesh.environment().serviceMillis()));
       plain.add(threads.submit(() -> exchange(mesh, echo.getLocalPort(), from, to)));
     }
     LongAdder failed = new LongAdder();
@@ -187,7 +187,7 @@ final class LossyTcpRow implements FaultsRow {
       for (long sent = System.nanoTime(); sent - to < 0; sent = System.nanoTime()) {
         long nanos = DEADLINE.toNanos();
         try {
-          var unused = client.infer(TimerRequest.of(FaultMesh.MODEL, Float.BYTES), DEADLINE);
+          var _ = client.infer(TimerRequest.of(FaultMesh.MODEL, Float.BYTES), DEADLINE);
           nanos = System.nanoTime() - sent;
         } catch (StatusRuntimeException e) {
           failed.increment();

@@ -109,16 +109,16 @@ final class OverloadRow implements FaultsRow {
   private void warm(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
     try (ClosedLoop load = mesh.load(WARM_CLIENTS, REQUEST_BYTES, new ErrorCounts())) {
       Thread.sleep(FIRST_WARM_UP.toMillis());
-      var unused = load.stop();
+      var _ = load.stop();
     }
     for (double load : RAMP) {
-      var unused = runOpenLoop(mesh, scale.seed(), load, WARM_UP, new ErrorCounts());
+      var _ = runOpenLoop(mesh, scale.seed(), load, WARM_UP, new ErrorCounts());
     }
     mesh.compilers()
         .warmUpUntilIdle(
             MAX_WARM_UPS,
             number -> {
-              var unused = runOpenLoop(mesh, scale.seed() + number, 1, WARM_UP, new ErrorCounts());
+              var _ = runOpenLoop(mesh, scale.seed() + number, 1, WARM_UP, new ErrorCounts());
               return "warm-up " + number;
             });
   }

@@ -104,7 +104,7 @@ final class RetryingClients implements AutoCloseable {
     if (call.attempts == ATTEMPTS) {
       call.ended.run();
     } else {
-      var unused = loop.schedule(() -> attempt(call), pauseMillis, TimeUnit.MILLISECONDS);
+      var _ = loop.schedule(() -> attempt(call), pauseMillis, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -141,7 +141,7 @@ final class RetryingClients implements AutoCloseable {
         connected.channel().closeFuture().addListener(closed -> onClosed());
       }
       connected.addListener(done -> {
-        var unused = connected.channel().writeAndFlush(Unpooled.wrappedBuffer(message));
+        var _ = connected.channel().writeAndFlush(Unpooled.wrappedBuffer(message));
       });
     }
 
@@ -159,7 +159,7 @@ final class RetryingClients implements AutoCloseable {
       Call call = endAttempt();
       if (call != null) {
         call.dropped += connected.isSuccess() ? 0 : 1;
-        var unused = connected.channel().close();
+        var _ = connected.channel().close();
         retry(call, 0);
       }
     }
@@ -182,7 +182,7 @@ final class RetryingClients implements AutoCloseable {
       if (HttpUtil.isKeepAlive(response)) {
         idle.push(this);
       } else {
-        var unused = context.close();
+        var _ = context.close();
       }
       if (response.status().equals(HttpResponseStatus.OK)) {
         call.answeredNanos = System.nanoTime() - call.originNanos;
@@ -196,7 +196,7 @@ final class RetryingClients implements AutoCloseable {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      var unused = context.close();
+      var _ = context.close();
     }
   }
 

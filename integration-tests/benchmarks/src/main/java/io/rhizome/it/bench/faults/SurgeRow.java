@@ -81,7 +81,7 @@ final class SurgeRow implements FaultsRow {
     int begin = LEAD_IN_SECONDS + BEFORE_SECONDS;
     int end = begin + surgeSeconds(scale);
     Random random = new Random(scale.seed());
-    var unused = send(mesh, ramp(random));
+    var _ = send(mesh, ramp(random));
     long[] due =
         List.of(
                 arrivals(random, USUAL_LOAD, 0, begin),

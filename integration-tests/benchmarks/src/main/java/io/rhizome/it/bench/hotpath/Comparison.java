@@ -114,9 +114,9 @@ final class Comparison {
           number -> {
             for (Load load : loads) {
               // A cold node may answer nothing in its first window, which has no quantiles then.
-              var unused = send(load, target, Duration.ZERO, half.dividedBy(loads.size()));
+              var _ = send(load, target, Duration.ZERO, half.dividedBy(loads.size()));
             }
-            var unused = send(busiest, target, Duration.ZERO, half);
+            var _ = send(busiest, target, Duration.ZERO, half);
             return target.name() + " warm-up " + number;
           });
     }

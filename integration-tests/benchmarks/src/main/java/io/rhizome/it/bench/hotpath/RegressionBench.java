@@ -143,7 +143,7 @@ public final class RegressionBench extends RowBenchmark {
         .warmUpUntilIdle(
             maxWarmUps,
             number -> {
-              var unused = turn.run();
+              var _ = turn.run();
               return label + " warm-up " + number;
             });
   }

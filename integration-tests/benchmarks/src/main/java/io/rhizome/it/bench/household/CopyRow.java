@@ -117,7 +117,7 @@ final class CopyRow {
     try (ServerSocket server = from.listen(TCP_PORT);
         Socket receiving = to.connect(from.address(), TCP_PORT);
         Socket sending = server.accept()) {
-      var unused =
+      var _ =
           start(() -> {
             try (OutputStream out = sending.getOutputStream()) {
               return Files.copy(RealOllama.weights(), out);

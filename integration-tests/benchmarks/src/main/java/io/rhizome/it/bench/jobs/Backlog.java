@@ -50,7 +50,7 @@ final class Backlog implements AutoCloseable {
     try {
       if (remainingItems() < items) {
         String id = prefix + "-" + (accepted.size() + 1);
-        var unused = client.submit(id, items);
+        var _ = client.submit(id, items);
         accepted.add(id);
       }
     } catch (StatusRuntimeException e) {

@@ -90,7 +90,7 @@ final class DiskRow implements JobsRow {
       throws IOException, InterruptedException {
     int items = JobSizes.LARGE;
     String job = fault.name();
-    var unused = mesh.client(1).submit(job, items);
+    var _ = mesh.client(1).submit(job, items);
     mesh.awaitDone(1, job, items * 3 / 10);
     RetryingSubmitter submissions = new RetryingSubmitter(mesh, job, fault.reason());
     try {

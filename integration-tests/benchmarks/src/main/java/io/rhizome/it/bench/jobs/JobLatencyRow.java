@@ -75,7 +75,7 @@ final class JobLatencyRow implements JobsRow {
         rate,
         MAX_WARM_UPS,
         number -> {
-          var unused = InteractiveClient.during(mesh, WARM_UP);
+          var _ = InteractiveClient.during(mesh, WARM_UP);
           return "paced warm-up " + number;
         });
     TailLatencies half = new TailLatencies(mesh, "half", rate, rate);

@@ -65,7 +65,7 @@ final class JobRateRow implements JobsRow {
   private static double measure(JobsMesh mesh) throws IOException, InterruptedException {
     mesh.start();
     warm(mesh);
-    var unused = mesh.client(ENTRY).submit("long", JobSizes.LARGE);
+    var _ = mesh.client(ENTRY).submit("long", JobSizes.LARGE);
     long from = System.nanoTime();
     mesh.awaitDone(ENTRY, "long", JobSizes.LARGE);
     return JobSizes.LARGE / ((System.nanoTime() - from) / 1e9);
@@ -80,7 +80,7 @@ final class JobRateRow implements JobsRow {
         MAX_WARM_UPS,
         number -> {
           String job = "warm-" + number;
-          var unused = mesh.client(ENTRY).submit(job, JobSizes.LARGE);
+          var _ = mesh.client(ENTRY).submit(job, JobSizes.LARGE);
           var unusedToo = InteractiveClient.during(mesh, WARM_UP);
           mesh.awaitDone(ENTRY, job, JobSizes.LARGE);
           return "warm-up " + number;

@@ -42,7 +42,7 @@ final class NodeKillRow implements JobsRow {
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     mesh.start();
     int items = JobSizes.LARGE;
-    var unused = mesh.client(ENTRY).submit(JOB, items);
+    var _ = mesh.client(ENTRY).submit(JOB, items);
     mesh.awaitDone(ENTRY, JOB, items * 3 / 10);
     mesh.node(VICTIM).kill();
     mesh.awaitDone(ENTRY, JOB, items * 6 / 10);

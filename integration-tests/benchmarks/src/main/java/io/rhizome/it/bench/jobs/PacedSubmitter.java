@@ -52,7 +52,7 @@ final class PacedSubmitter implements AutoCloseable {
   private boolean submit(int number) throws InterruptedException {
     long due = beginNanos + number * periodNanos;
     try {
-      var unused = clients.get(number % clients.size()).submit(prefix + "-" + number, items);
+      var _ = clients.get(number % clients.size()).submit(prefix + "-" + number, items);
       synchronized (samples) {
         samples.add(System.nanoTime() - due);
       }

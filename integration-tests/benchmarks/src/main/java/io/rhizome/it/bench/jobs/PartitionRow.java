@@ -91,7 +91,7 @@ final class PartitionRow implements JobsRow {
   private static Minority observe(JobsMesh mesh, long untilNanos) throws InterruptedException {
     int accepted = 0;
     try {
-      var unused = mesh.client(MINORITY).submit("minority", JobSizes.SMALL);
+      var _ = mesh.client(MINORITY).submit("minority", JobSizes.SMALL);
       accepted++;
     } catch (StatusRuntimeException e) {
       System.out.println("  the minority rejected the job: " + e.getMessage());

@@ -46,7 +46,7 @@ final class RetryingSubmitter {
     String id = prefix + "-" + outcomes.size();
     boolean succeeded = false;
     try {
-      var unused = mesh.client(node).submit(id, JobSizes.SMALL);
+      var _ = mesh.client(node).submit(id, JobSizes.SMALL);
       accepted.add(id);
       succeeded = true;
     } catch (StatusRuntimeException e) {

@@ -55,7 +55,7 @@ final class CasHistory {
   }
 
   private void add(String register, Call call) {
-    registers.computeIfAbsent(register, unused -> new ArrayList<>()).add(call);
+    registers.computeIfAbsent(register, _ -> new ArrayList<>()).add(call);
   }
 
   /** Returns the number of calls. */

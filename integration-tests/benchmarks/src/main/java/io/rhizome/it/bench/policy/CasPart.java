@@ -143,7 +143,7 @@ final class CasPart {
 
   /** Checks the history after all nodes catch up. Observed records resolve unanswered calls. */
   private Measurements checkHistory() {
-    Audit unused = Audit.of(mesh);
+    var _ = Audit.of(mesh);
     CasHistory history = new CasHistory();
     int written = 0;
     int refusals = 0;

@@ -86,8 +86,7 @@ final class FeedChecker implements AutoCloseable {
     @Override
     public void onError(Throwable error) {
       if (ended.compareAndSet(false, true) && !closed) {
-        var unused =
-            retries.schedule(FeedChecker.this::follow, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = retries.schedule(FeedChecker.this::follow, RETRY_MILLIS, TimeUnit.MILLISECONDS);
       }
     }
 

@@ -174,7 +174,7 @@ final class JoinPart implements AutoCloseable {
   /** Returns true if the channel can call a method restricted to enrolled nodes. */
   private static boolean enrolled(ManagedChannel channel) {
     try {
-      var unused =
+      var _ =
           JoinServiceGrpc.newBlockingStub(channel)
               .withDeadlineAfter(CALL_LIMIT.toSeconds(), TimeUnit.SECONDS)
               .getMeshKey(GetMeshKeyRequest.getDefaultInstance());

@@ -23,7 +23,7 @@ public final class JitActivity {
     List<Long> all = new ArrayList<>(pids);
     all.add(ProcessHandle.current().pid());
     this.compilers = new CompilerTime(all);
-    double unused = coresSinceLast();
+    var _ = coresSinceLast();
   }
 
   /** A workload that triggers JIT compilation. */

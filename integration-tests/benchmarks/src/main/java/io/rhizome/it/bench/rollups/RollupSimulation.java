@@ -104,7 +104,7 @@ public final class RollupSimulation {
 
   /** Cuts a site off from all others, or connects it again. */
   public void setCut(String site, boolean cut) {
-    var unused = cut ? cutSites.add(site) : cutSites.remove(site);
+    var _ = cut ? cutSites.add(site) : cutSites.remove(site);
     after(DETECTION_MILLIS, this::updateViews);
   }
 

@@ -99,7 +99,7 @@ final class LiveMesh implements AutoCloseable {
     for (int i = 0; i < PROBES; i++) {
       TimeUnit.MILLISECONDS.sleep(PROBE_RUN_MILLIS);
       long start = System.nanoTime();
-      var unused = client.infer(request(NEAR + HOLDER, 0), CALL_LIMIT);
+      var _ = client.infer(request(NEAR + HOLDER, 0), CALL_LIMIT);
       sum += i < PROBES / 2 ? 0 : System.nanoTime() - start;
     }
     return sum / (PROBES / 2);
@@ -128,7 +128,7 @@ final class LiveMesh implements AutoCloseable {
     Runnable caller =
         () -> {
           for (int i = begun.getAndIncrement(); i < endNanos.length; i = begun.getAndIncrement()) {
-            var unused = client.infer(request(NEAR + node, 1), CALL_LIMIT);
+            var _ = client.infer(request(NEAR + node, 1), CALL_LIMIT);
             endNanos[i] = System.nanoTime();
           }
         };

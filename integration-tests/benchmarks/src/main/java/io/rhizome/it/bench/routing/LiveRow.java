@@ -78,7 +78,7 @@ public final class LiveRow {
     try (LiveMesh mesh = LiveMesh.start(checkout, plan);
         LiveLoad load = LiveLoad.connect(mesh.ports())) {
       printProgress("had its mesh");
-      RequestStatistics unused = load.run(plan.heat(), HEAT_SEED + seed);
+      var _ = load.run(plan.heat(), HEAT_SEED + seed);
       LivePlan.Overhead overhead = mesh.measureOverhead(plan.workers());
       readings.put("live_gap_ms", overhead.gapNanos() / NANOS_PER_MILLI);
       readings.put("live_processing_ms", overhead.processingNanos() / NANOS_PER_MILLI);

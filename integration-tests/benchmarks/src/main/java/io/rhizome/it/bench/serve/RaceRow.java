@@ -80,7 +80,7 @@ record RaceRow(
   @Override
   public Readings run(RaceMesh mesh, Scale scale) throws IOException, InterruptedException {
     Server node = server(NODE, mesh, scale.seed());
-    var unused = node.request().awaitAnswer();
+    var _ = node.request().awaitAnswer();
     mesh.awaitRuntimes();
     JsonNode answer = node.request().awaitAnswer();
     measure(node, warmUpMillis(scale));

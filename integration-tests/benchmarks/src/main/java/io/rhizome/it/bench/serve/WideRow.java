@@ -107,7 +107,7 @@ final class WideRow implements MeshRow<WideRow.Pool> {
     }
 
     private void runAndSend(Workers workers, double nanos, Node link, Runnable onArrival) {
-      Runnable unused =
+      Runnable _ =
           workers.run(nanos, ran -> events.at(time.nowNanos() + link.oneWayNanos(), onArrival));
     }
 

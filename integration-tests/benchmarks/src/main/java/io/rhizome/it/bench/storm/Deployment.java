@@ -86,7 +86,7 @@ final class Deployment {
   }
 
   private void applySoon(String yaml) {
-    var unused = RealMesh.repeatUntilDone(() -> mesh.at(Layout.PUSH_HOST).apply(yaml));
+    var _ = RealMesh.repeatUntilDone(() -> mesh.at(Layout.PUSH_HOST).apply(yaml));
   }
 
   private Path modelFile(int version) {

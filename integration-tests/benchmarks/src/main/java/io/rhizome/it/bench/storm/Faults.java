@@ -159,7 +159,7 @@ final class Faults {
   }
 
   private Active fillDisk(String host) throws IOException, InterruptedException {
-    var unused = mesh.disk(host).fill();
+    var _ = mesh.disk(host).fill();
     return diskFault(host, mesh.disk(host)::free);
   }
 

@@ -87,7 +87,7 @@ final class JobWork {
         finished.add(earlier);
       }
     }
-    var unused = submit(host);
+    var _ = submit(host);
   }
 
   /** Returns the nodes that refuse a last job. A node that has taken one is not asked again. */

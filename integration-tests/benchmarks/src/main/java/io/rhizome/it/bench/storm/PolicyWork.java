@@ -54,7 +54,7 @@ final class PolicyWork {
     if (succeeded(host, beginMillis, done)) {
       long version = done.json().required("version").asLong();
       history.add(new Event.Write(host, document, value, version, history.nowMillis()));
-      var unused = read(host);
+      var _ = read(host);
     }
   }
 

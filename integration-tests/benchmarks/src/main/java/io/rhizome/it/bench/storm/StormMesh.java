@@ -109,7 +109,7 @@ final class StormMesh implements AutoCloseable {
     this.mesh = mesh;
     this.purpose = purpose;
     WanBed bed = mesh.bed();
-    var unused =
+    var _ =
         mesh.add(bed.addNatSite(Layout.siteOf(Layout.BEHIND_NAT), WanLink.ofMillis(15)).addHost());
     WanHost brokerHost = node(Layout.PIPELINE_SITE + 1).host().site().addHost();
     Path brokerFiles = Files.createDirectory(mesh.directory().resolve("broker"));
@@ -188,7 +188,7 @@ final class StormMesh implements AutoCloseable {
             () -> at(Layout.PUSH_HOST).operate("token", "create", "--label", label));
     WanNode joining = node(Layout.BEHIND_NAT);
     joining.process().join(token.out().strip());
-    var unused = mesh.clientKey();
+    var _ = mesh.clientKey();
     joining.awaitReady();
     mesh.awaitMembers();
   }

@@ -56,8 +56,7 @@ final class BrokenStreams {
     defects.stream().limit(3).forEach(defect -> System.out.println("  " + name + ": " + defect));
     long pauseMillis =
         streams.stream().mapToLong(chat -> chat.longestPause().toMillis()).max().orElse(0);
-    var unused =
-        readings.with(name + "_hit", (double) hit).with(name + "_pause_s", pauseMillis / 1e3);
+    var _ = readings.with(name + "_hit", (double) hit).with(name + "_pause_s", pauseMillis / 1e3);
     return defects.size();
   }
 

@@ -81,7 +81,7 @@ final class Chat {
     if (connection != null && !ended.isDone()) {
       ending = Ending.CANCELLED;
       end();
-      var unused = connection.close();
+      var _ = connection.close();
     }
   }
 

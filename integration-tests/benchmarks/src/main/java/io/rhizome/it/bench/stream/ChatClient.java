@@ -52,7 +52,7 @@ final class ChatClient implements AutoCloseable {
   }
 
   private void send(int port, byte[] body, Chat chat) {
-    Deque<Channel> free = idle.computeIfAbsent(port, unused -> new ArrayDeque<>());
+    Deque<Channel> free = idle.computeIfAbsent(port, _ -> new ArrayDeque<>());
     Channel channel = free.pollLast();
     while (channel != null && !channel.isActive()) {
       channel = free.pollLast();
@@ -68,7 +68,7 @@ final class ChatClient implements AutoCloseable {
             .option(ChannelOption.TCP_NODELAY, true)
             .handler(new Pipeline(free))
             .connect(BenchEventLoops.loopback(port));
-    var unused =
+    var _ =
         connecting.addListener(done -> {
           if (done.isSuccess()) {
             send(connecting.channel(), body, chat);
@@ -93,7 +93,7 @@ final class ChatClient implements AutoCloseable {
         .set(HttpHeaderNames.HOST, "127.0.0.1")
         .set(HttpHeaderNames.CONTENT_TYPE, "application/json")
         .set(HttpHeaderNames.CONTENT_LENGTH, body.length);
-    var unused = channel.writeAndFlush(request);
+    var _ = channel.writeAndFlush(request);
   }
 
   private static final class Pipeline extends ChannelInitializer<Channel> {
@@ -152,7 +152,7 @@ final class ChatClient implements AutoCloseable {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      var unused = context.close();
+      var _ = context.close();
     }
   }
 

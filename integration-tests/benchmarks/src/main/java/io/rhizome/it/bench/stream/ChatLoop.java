@@ -39,7 +39,7 @@ final class ChatLoop implements AutoCloseable {
             new ChatRequest(request.model(), begun, request.promptTokens(), request.tokens()));
     begun++;
     open.add(chat);
-    var unused = chat.ended().thenAccept(last -> onEnd(last, turn));
+    var _ = chat.ended().thenAccept(last -> onEnd(last, turn));
   }
 
   private synchronized void onEnd(Chat chat, Load.Turn turn) {

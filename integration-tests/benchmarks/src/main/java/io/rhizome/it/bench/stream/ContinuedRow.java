@@ -98,7 +98,7 @@ final class ContinuedRow implements StreamRow {
       mesh.detach(1, first);
       mesh.detach(2, second);
     }
-    var unused =
+    var _ =
         readings
             .with("pause_ms", median(pauses))
             .with("own_first_token_ms", median(own))

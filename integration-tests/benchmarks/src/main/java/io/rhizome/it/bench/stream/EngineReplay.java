@@ -85,7 +85,7 @@ public final class EngineReplay {
               .open(
                   mesh.port(1 + entries.nextInt(EngineMesh.NODES)),
                   new ChatRequest(model, ++number, request.inputTokens(), request.outputTokens()));
-      var unused = chat.ended().thenRun(ended);
+      var _ = chat.ended().thenRun(ended);
       if (request.nanos() >= warmUp.toNanos()) {
         counted.add(chat);
       }

@@ -167,7 +167,7 @@ final class MixedRow implements StreamRow {
       int entry = 1 + meshed.size() % EngineMesh.NODES;
       Chat best = router.send(mesh.client(), arrival.request());
       Chat ours = mesh.client().open(mesh.port(entry), arrival.request());
-      var unused = best.ended().runAfterBoth(ours.ended(), ended);
+      var _ = best.ended().runAfterBoth(ours.ended(), ended);
       direct.add(best);
       meshed.add(ours);
     }

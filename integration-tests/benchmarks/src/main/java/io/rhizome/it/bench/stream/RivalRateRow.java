@@ -34,7 +34,7 @@ final class RivalRateRow extends RivalRow {
     try (ChatLoop load =
         new ChatLoop(client, gateway.port(), CLIENTS, new ChatRequest(MODEL, 0, 20, 2))) {
       Thread.sleep(WINDOW.toMillis());
-      var unused = load.drain(WINDOW);
+      var _ = load.drain(WINDOW);
       long done = load.ended().stream().filter(chat -> chat.ending() == Chat.Ending.DONE).count();
       return done / ((System.nanoTime() - from) / 1e9);
     }

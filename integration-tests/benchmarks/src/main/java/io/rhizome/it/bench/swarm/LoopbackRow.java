@@ -50,7 +50,7 @@ final class LoopbackRow implements SwarmRow {
       Path file = nodes.directory().resolve("model.pt");
       for (String model : List.of("first", "second")) {
         PaddedModel.write(checkout.digitsModel(), file, bytes(scale) / 10, random);
-        var unused = compare(nodes, reference, file, model);
+        var _ = compare(nodes, reference, file, model);
       }
       PaddedModel.write(checkout.digitsModel(), file, bytes(scale), random);
       return compare(nodes, reference, file, "large");

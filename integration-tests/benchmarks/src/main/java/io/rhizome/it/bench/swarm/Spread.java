@@ -37,7 +37,7 @@ record Spread(
     mesh.push("warm-up", Arrays.copyOf(warmUp, warmUp.length / 4));
     try (WanLoad requests = requests(sites, Integer.MAX_VALUE)) {
       WatchedLoad.awaitAll(mesh.load("warm-up", SwarmMesh.FETCHERS));
-      var unused = requests.stop();
+      var _ = requests.stop();
     }
     Path file = mesh.push(MODEL, SwarmMesh.padding(MODEL, scale));
 

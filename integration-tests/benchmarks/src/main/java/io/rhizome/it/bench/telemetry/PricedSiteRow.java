@@ -64,7 +64,7 @@ final class PricedSiteRow implements TelemetryRow {
   public Readings run(TelemetrySites sites, Scale scale) throws IOException, InterruptedException {
     sites.start(PRICE_PER_GB, false);
     for (int i = 0; i < REQUESTS; i++) {
-      var unused = ThreeSites.infer(sites.node("ship1"));
+      var _ = ThreeSites.infer(sites.node("ship1"));
     }
     ThreeSites.require("the votes to leave ship", VOTE_LIMIT, () -> !hasVoter(sites));
     Thread.sleep(settling(scale).toMillis());

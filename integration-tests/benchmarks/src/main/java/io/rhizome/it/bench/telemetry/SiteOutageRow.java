@@ -165,7 +165,7 @@ final class SiteOutageRow implements TelemetryRow {
     owner.process().kill();
     note("killed %s, and then the owner %s".formatted(absent.name(), owner.name()));
     long ownerKilled = System.currentTimeMillis();
-    var unused =
+    var _ =
         ThreeSites.secondsUntil(
             LIMIT,
             () -> !Double.isNaN(secondsToAlert(sites, "node-absent", absent.name(), ownerKilled)));

@@ -76,7 +76,7 @@ final class TelemetryCpuRow implements TelemetryRow {
               with.directory().resolve("receiver.yaml"),
               TelemetrySites.RECEIVER.formatted(sites.inbox.port()));
       with.operate(1, "apply", "-f", receiver.toString());
-      var unused = send(both, digits, scale.seconds(60, 15));
+      var _ = send(both, digits, scale.seconds(60, 15));
       Usage withBefore = Usage.of(with);
       Usage withoutBefore = Usage.of(without);
       long requests = send(both, digits, window(scale));
@@ -108,7 +108,7 @@ final class TelemetryCpuRow implements TelemetryRow {
           began + TimeUnit.SECONDS.toNanos(sent) / REQUESTS_PER_SECOND - System.nanoTime());
       ModelInferRequest request = digits.rawRequest(random.nextInt(digits.size()));
       for (int i = 0; i < both.size(); i++) {
-        var unused = both.get((sent + i) % both.size()).client(1).infer(request, REQUEST_LIMIT);
+        var _ = both.get((sent + i) % both.size()).client(1).infer(request, REQUEST_LIMIT);
       }
     }
     return sent;

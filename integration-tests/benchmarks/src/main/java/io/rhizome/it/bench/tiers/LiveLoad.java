@@ -75,7 +75,7 @@ final class LiveLoad implements AutoCloseable {
     this.plant = tiers.node(Tiers.PLANT).client();
     this.random = new Random(seed);
     // The first request opens the connection, and the others would arrive together behind it.
-    var unused = sendAtOnce(1).failed();
+    var _ = sendAtOnce(1).failed();
   }
 
   /** Sends requests all at once. */

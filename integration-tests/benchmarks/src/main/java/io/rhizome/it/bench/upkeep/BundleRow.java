@@ -140,7 +140,7 @@ final class BundleRow implements MeshRow<MeshRow.Workload> {
         ThreeSites.require("policy over the link", () -> statusFor(node, later) == 200);
       }
       // The row waits for a download that must not come.
-      var unused = ThreeSites.secondsUntil(WATCH, () -> servedBytes(mesh) > servedBefore);
+      var _ = ThreeSites.secondsUntil(WATCH, () -> servedBytes(mesh) > servedBefore);
       Readings requests = load.stop();
       return new Readings()
           .with("requests", requests.of("requests"))

@@ -65,7 +65,7 @@ final class Users implements AutoCloseable {
     for (WanNode node : nodes) {
       stranded += eventually(() -> !ThreeSites.infer(node).isEmpty()) ? 0 : 1;
       AtomicInteger lacking = new AtomicInteger(acknowledged.size());
-      var unused =
+      var _ =
           eventually(() -> {
             String listed = node.tryToOperateInProcess("policy", "ls", "Tenant", "--json").out();
             lacking.set(

@@ -63,7 +63,7 @@ final class VoterSiteRow implements WanRow {
     note("voters before the next: " + voters);
 
     List<String> order = new ArrayList<>(ThreeSites.NAMES);
-    order.sort(Comparator.comparing(site -> -Collections.frequency(voters, site)));
+    order.sort(Comparator.comparingInt(site -> -Collections.frequency(voters, site)));
     Readings readings = new Readings().with("voter_sites", Set.copyOf(voters).size());
     boolean writable = true;
     for (String site : order) {

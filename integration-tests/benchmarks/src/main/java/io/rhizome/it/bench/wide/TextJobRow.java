@@ -67,7 +67,7 @@ final class TextJobRow implements JobNode.Row {
     Files.write(directory.resolve("passages.txt"), passages);
     node.publish("pull", "hf://" + MinilmRow.REPOSITORY);
     URI uri = URI.create("http://127.0.0.1:" + node.mesh().node(1).httpPort() + "/v1/embeddings");
-    var unused = request(uri, passages.subList(0, WARM_UP_PASSAGES));
+    var _ = request(uri, passages.subList(0, WARM_UP_PASSAGES));
 
     long begun = System.nanoTime();
     List<byte[]> answers = request(uri, passages);

@@ -214,7 +214,7 @@ final class PlainSwim {
       Collections.shuffle(order, random);
     }
     while (!order.isEmpty()) {
-      int next = order.remove(order.size() - 1);
+      int next = order.removeLast();
       if (next != self && statuses[next] != Status.DEAD) {
         return next;
       }
@@ -367,7 +367,7 @@ final class PlainSwim {
       int at = random.nextInt(left.size());
       chosen.add(left.get(at));
       left.set(at, left.get(left.size() - 1));
-      left.remove(left.size() - 1);
+      left.removeLast();
     }
     return chosen;
   }

@@ -160,7 +160,7 @@ public final class QueueingExperiment implements Experiment {
             RunTimes.EXPONENTIAL,
             List.of(),
             null);
-    RequestGenerator unused = new RequestGenerator(mesh, arrivals, seed);
+    var _ = new RequestGenerator(mesh, arrivals, seed);
     mesh.queue().runUntil(until + 1_000 * SERVICE_NANOS);
     return statistics.meanNanos() / SERVICE_NANOS;
   }

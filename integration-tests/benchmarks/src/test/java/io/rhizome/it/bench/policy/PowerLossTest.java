@@ -33,7 +33,7 @@ final class PowerLossTest {
   @BeforeEach
   void prepare() throws IOException, InterruptedException {
     assumeTrue(NativeLibrary.isCompilerAvailable(), "there is no C compiler");
-    var unused = PowerLoss.prepare(Checkout.find(), directory);
+    var _ = PowerLoss.prepare(Checkout.find(), directory);
     policy = directory.toRealPath().resolve("policy");
     raft = Files.createDirectories(policy.resolve("raft"));
     kept = Files.createDirectories(directory.resolve("kept"));

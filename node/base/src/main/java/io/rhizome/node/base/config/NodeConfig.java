@@ -598,7 +598,7 @@ public record NodeConfig(
     boolean any = bind.equals("0.0.0.0") || bind.equals("::");
     String advertise = settings.text(name + ".advertise", any ? "" : bind);
     try {
-      var unused = new Listen(bind, port, advertise).advertised(LOOPBACK);
+      var _ = new Listen(bind, port, advertise).advertised(LOOPBACK);
     } catch (IllegalArgumentException e) {
       settings.problem(
           name + ".advertise",

@@ -110,7 +110,7 @@ public final class NodeLog implements AutoCloseable {
     abruptEnd = ending;
     Writer opened = new Writer(files, ending);
     writer = opened;
-    var unused = subscribe(threads, opened::write);
+    var _ = subscribe(threads, opened::write);
     opened.write();
   }
 

@@ -148,7 +148,9 @@ public final class InFlightBytes {
     return evictable.stream()
         .filter(hold -> hold != requester)
         .filter(hold -> hold.isStalled(now) || hold.number > requester.number)
-        .max(Comparator.comparing((Hold hold) -> hold.isStalled(now)).thenComparing(h -> h.number));
+        .max(
+            Comparator.comparing((Hold hold) -> hold.isStalled(now))
+                .thenComparingLong(h -> h.number));
   }
 
   /** The memory reserved for one request, response or upload. Thread-safe. */

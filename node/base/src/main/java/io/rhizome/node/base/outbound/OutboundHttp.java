@@ -247,7 +247,7 @@ public final class OutboundHttp implements AutoCloseable {
   public synchronized void close() {
     closed = true;
     if (connections != null) {
-      var unused = connections.closeAsync();
+      var _ = connections.closeAsync();
     }
   }
 }

@@ -24,7 +24,7 @@ record ServerAddress(boolean tls, String host, int port) {
                 url.getProtocol().equals("https"),
                 url.getHost().toLowerCase(Locale.ROOT),
                 url.getPort() < 0 ? url.getDefaultPort() : url.getPort());
-        var unused = server.endpoint();
+        var _ = server.endpoint();
         return server;
       }
     } catch (MalformedURLException | IllegalArgumentException e) {

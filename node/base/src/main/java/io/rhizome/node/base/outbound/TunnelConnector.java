@@ -57,7 +57,7 @@ final class TunnelConnector extends ChannelDuplexHandler {
             ? tunnels.proxyFor(node.getHostString(), node.getPort())
             : null;
     if (proxy == null) {
-      var unused = context.connect(to, from, promise);
+      var _ = context.connect(to, from, promise);
       context.pipeline().remove(this);
       return;
     }
@@ -67,7 +67,7 @@ final class TunnelConnector extends ChannelDuplexHandler {
         known == null
             ? findRoute(context.channel(), node)
             : CompletableFuture.completedFuture(known);
-    var unused =
+    var _ =
         route.thenAcceptAsync(
             found -> {
               InetSocketAddress direct = found.direct();
@@ -94,7 +94,7 @@ final class TunnelConnector extends ChannelDuplexHandler {
             .group(socket.eventLoop())
             .channel(socket.getClass())
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, DIRECT_LIMIT_MILLIS);
-    var unused =
+    var _ =
         tunnels
             .resolve(node.getHostString())
             .thenAccept(addresses ->
@@ -123,7 +123,7 @@ final class TunnelConnector extends ChannelDuplexHandler {
     trial.addListener(connected -> {
       if (connected.isSuccess()) {
         route.complete(tunnels.remember(node, direct));
-        var unused = trial.channel().close();
+        var _ = trial.channel().close();
       }
     });
   }
@@ -144,7 +144,7 @@ final class TunnelConnector extends ChannelDuplexHandler {
       HttpProxy proxy,
       InetSocketAddress node,
       ChannelPromise promise) {
-    var unused =
+    var _ =
         tunnels
             .resolve(proxy.host())
             .thenAcceptAsync(
@@ -220,7 +220,7 @@ final class TunnelConnector extends ChannelDuplexHandler {
     if (promise.tryFailure(new ConnectException(why))) {
       tunnels.onFailure(why);
     }
-    var unused = context.close();
+    var _ = context.close();
   }
 
   @Override

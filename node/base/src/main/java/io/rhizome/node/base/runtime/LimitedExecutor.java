@@ -107,7 +107,7 @@ final class LimitedExecutor implements Executor, AutoCloseable {
   /** Returns the thread's next task. If there is none, the thread is no longer borrowed. */
   private synchronized @Nullable Runnable takeNext(Thread thread) {
     busy.remove(thread);
-    var unused = Thread.interrupted(); // An interrupt was meant for the last task alone.
+    var _ = Thread.interrupted(); // An interrupt was meant for the last task alone.
     Runnable task = waiting.poll();
     if (task == null) {
       returnThread();

@@ -50,7 +50,7 @@ final class LoopHeartbeat {
 
   private void scheduleBeat(long nowNanos) {
     dueNanos = nowNanos + LoopShedder.BEAT_NANOS;
-    var unused = loop.schedule(this::onBeat, LoopShedder.BEAT_NANOS);
+    var _ = loop.schedule(this::onBeat, LoopShedder.BEAT_NANOS);
   }
 
   private synchronized void onBeat() {

@@ -139,7 +139,7 @@ public final class NodeRuntime {
       CompletableFuture<T> future, Duration limit, Runnable action) {
     if (!future.isDone()) {
       Cancellable pending = schedule(action, TimeUnit.NANOSECONDS.convert(limit));
-      var unused = future.whenComplete((value, failure) -> pending.cancel());
+      var _ = future.whenComplete((value, failure) -> pending.cancel());
     }
     return future;
   }
@@ -159,7 +159,7 @@ public final class NodeRuntime {
   /** Returns an executor that runs each task after a delay. The tasks must not block. */
   public Executor delayed(Duration delay) {
     return task -> {
-      var unused = schedule(task, TimeUnit.NANOSECONDS.convert(delay));
+      var _ = schedule(task, TimeUnit.NANOSECONDS.convert(delay));
     };
   }
 

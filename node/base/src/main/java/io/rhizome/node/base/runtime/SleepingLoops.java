@@ -29,7 +29,7 @@ class SleepingLoops extends MultiThreadIoEventLoopGroup {
     return new SingleThreadIoEventLoop(this, executor, io) {
       @Override
       protected void run() {
-        var unused = scheduleWithFixedDelay(() -> {}, 1, 1, TimeUnit.HOURS);
+        var _ = scheduleWithFixedDelay(() -> {}, 1, 1, TimeUnit.HOURS);
         super.run();
       }
     };

@@ -87,7 +87,7 @@ final class TimerGrid {
     if (slot == null) {
       slot = new Slot(new ConcurrentLinkedQueue<>(), new ArrayList<>());
       slots.put(dueNanos, slot);
-      var unused = timers.schedule(() -> onDue(dueNanos), dueNanos - nowNanos);
+      var _ = timers.schedule(() -> onDue(dueNanos), dueNanos - nowNanos);
     }
     return slot;
   }

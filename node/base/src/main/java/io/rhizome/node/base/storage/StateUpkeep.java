@@ -39,7 +39,7 @@ public final class StateUpkeep implements AutoCloseable {
   private void retryLater() {
     due = true;
     if (!closed && scheduled.compareAndSet(false, true)) {
-      var unused = timers.schedule(this::startRetry, RETRY_NANOS);
+      var _ = timers.schedule(this::startRetry, RETRY_NANOS);
     }
   }
 

@@ -60,7 +60,7 @@ class OutboundHttpTest {
   /** Posts to a server that answers with exactly this text. */
   private PostResponse postAnsweredWith(String response) throws Exception {
     ServerSocket server = open(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-    var unused =
+    var _ =
         CompletableFuture.runAsync(() -> {
           try (Socket socket = server.accept()) {
             int read = 0;

@@ -40,7 +40,7 @@ final class ScriptedServer implements AutoCloseable {
         "/",
         exchange -> {
           try (exchange) {
-            var unused = exchange.getRequestBody().readAllBytes();
+            var _ = exchange.getRequestBody().readAllBytes();
             requests.add(exchange);
             answer.handle(exchange);
           }
@@ -77,7 +77,7 @@ final class ScriptedServer implements AutoCloseable {
 
   /** Returns the certificate of the authority in a directory, and creates it if there is none. */
   static String ca(Path authority) throws IOException {
-    var unused = MeshAuthority.loadOrCreate(Files.createDirectories(authority));
+    var _ = MeshAuthority.loadOrCreate(Files.createDirectories(authority));
     return Files.readString(authority.resolve(MeshAuthority.CERTIFICATE_FILE));
   }
 

@@ -55,7 +55,7 @@ class SerialSchedulerTest {
 
   @Test
   void finishesWaitingTasksAfterAShutdownButTakesNoMore() {
-    var unused = scheduler.scheduleWithFixedDelay(() -> ran.add("tick"), 1, 1, SECONDS);
+    var _ = scheduler.scheduleWithFixedDelay(() -> ran.add("tick"), 1, 1, SECONDS);
     scheduler.execute(() -> ran.add("save"));
     scheduler.shutdown();
     assertThatThrownBy(() -> scheduler.execute(() -> {}))

@@ -25,7 +25,7 @@ class TimerGridTest {
   /** Returns the milliseconds at which the new task runs. */
   private List<Long> repeat(Duration period) {
     List<Long> runs = new ArrayList<>();
-    var unused = new PeriodicTask(grid, period.toNanos(), () -> runs.add(timers.now() / 1_000_000));
+    var _ = new PeriodicTask(grid, period.toNanos(), () -> runs.add(timers.now() / 1_000_000));
     return runs;
   }
 

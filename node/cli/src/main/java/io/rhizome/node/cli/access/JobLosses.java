@@ -11,6 +11,7 @@ import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.StoredJobs;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -62,7 +63,7 @@ final class JobLosses {
     }
     lines.add(
         "to keep them, start another node at its site; or let them finish, save their results with `rhizome job results ID --out FILE`, and then use --force");
-    return lines;
+    return Collections.unmodifiableList(lines);
   }
 
   private static String describe(JobInfo job) {

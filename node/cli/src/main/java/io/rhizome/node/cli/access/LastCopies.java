@@ -42,7 +42,7 @@ record LastCopies(NodeInfo node, List<NodeInfo> all) {
         .sorted(
             Comparator.comparing((NodeInfo other) -> !has(other, held))
                 .thenComparing(other -> !other.getLabelsOrDefault("site", "").equals(site))
-                .thenComparing(NodeInfo::getModelsCount))
+                .thenComparingInt(NodeInfo::getModelsCount))
         .toList();
   }
 

@@ -103,7 +103,7 @@ final class QueueRetirement {
     if (NodeChoice.isUp(node)) {
       Identity operator = policy.node.operator.load();
       HandOverRequest cancel = HandOverRequest.newBuilder().setCancel(true).build();
-      var unused =
+      var _ =
           NodeAnswer.ask(
               policy.node,
               node,

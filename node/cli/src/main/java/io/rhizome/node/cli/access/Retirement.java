@@ -218,7 +218,7 @@ final class Retirement {
     } else {
       losses.addAll(RevocationEffects.ofNode(id, before.get().all()));
     }
-    return losses;
+    return Collections.unmodifiableList(losses);
   }
 
   /**

@@ -33,7 +33,7 @@ final class BundleShowCommand implements Callable<Integer> {
       ByteBuffer piece = ByteBuffer.wrap(file.next());
       BundleReader reader = file.begin(piece);
       do {
-        ByteBuffer unused = reader.next(piece);
+        var _ = reader.next(piece);
         piece = ByteBuffer.wrap(file.next());
       } while (piece.hasRemaining());
       reader.finish();

@@ -69,7 +69,7 @@ final class HostRecords {
   void retain(Map<NodeId, Set<String>> issued) {
     Map<NodeId, Set<String>> left = new TreeMap<>();
     issued.forEach((node, hosts) -> left.put(node, Sets.intersection(recordedHosts(node), hosts)));
-    var unused = write(left);
+    var _ = write(left);
   }
 
   /**

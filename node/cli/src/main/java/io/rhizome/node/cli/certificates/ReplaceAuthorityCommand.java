@@ -100,7 +100,7 @@ public final class ReplaceAuthorityCommand implements Callable<Integer> {
     }
     if (!change.isUnderWay()) {
       var up = view.requireNodes().stream().filter(NodeChoice::isUp).toList();
-      var unused =
+      var _ =
           new NewAuthority(change.directory(), names, spec.commandLine().getErr())
               .createIn(change.nextDirectory(), view.snapshot(), up);
     }
@@ -138,7 +138,7 @@ public final class ReplaceAuthorityCommand implements Callable<Integer> {
     if (dryRun) {
       return;
     }
-    var unused = change.trustBoth();
+    var _ = change.trustBoth();
     MeshAuthority next = change.next();
     certify(
         view,

@@ -32,7 +32,7 @@ final class EnginePreferCommand implements Callable<Integer> {
   public Integer call() throws IOException, StatusException {
     Identity operator = target.node.loadOperatorOrOwner();
     try (NodeClient client = target.connect()) {
-      var unused =
+      var _ =
           client
               .engines(operator)
               .preferEngines(PreferEnginesRequest.newBuilder().setPreferred(!off).build());

@@ -31,7 +31,7 @@ final class EngineRemoveCommand implements Callable<Integer> {
   public Integer call() throws IOException, StatusException {
     Identity operator = target.node.loadOperatorOrOwner();
     try (NodeClient client = target.connect()) {
-      var unused =
+      var _ =
           client
               .engines(operator)
               .detachEngine(DetachEngineRequest.newBuilder().setUrl(url).build());

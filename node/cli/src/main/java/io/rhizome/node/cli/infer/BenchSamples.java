@@ -106,7 +106,7 @@ final class BenchSamples {
         if (!reserve(ByteString.copyFromUtf8(line).size())) {
           return false;
         }
-        var unused = texts ? request.addTexts(line) : request.addBodies(line);
+        var _ = texts ? request.addTexts(line) : request.addBodies(line);
       }
       return true;
     }

@@ -260,7 +260,7 @@ final class JobSubmitCommand implements Callable<Integer> {
    */
   private void warnIfUnknown(NodeClient client, PrintWriter err) {
     try {
-      var unused = metadata(client);
+      var _ = metadata(client);
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() == Status.Code.NOT_FOUND) {
         err.println(

@@ -97,7 +97,7 @@ record JobTexts(
     if (inputs.mayRefuseRows()) {
       try (TextRows.Cursor cursor = rows.open()) {
         for (TextRows.Row row = cursor.next(); row != null; row = cursor.next()) {
-          var unused = inputs.toRequest(row);
+          var _ = inputs.toRequest(row);
         }
       }
     }

@@ -73,7 +73,7 @@ final class ReadAheadCursor implements TextRows.Cursor {
   public void close() throws IOException {
     reader.shutdown();
     try (source) {
-      var unused = coming.join();
+      var _ = coming.join();
     }
   }
 }

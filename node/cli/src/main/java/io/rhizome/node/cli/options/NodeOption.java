@@ -155,7 +155,7 @@ public final class NodeOption {
         throw refusal;
       }
       try {
-        Identity unused = loadOperatorOrOwner();
+        var _ = loadOperatorOrOwner();
         return read.getAsInt();
       } catch (IOException
           | ConfigException
@@ -195,7 +195,7 @@ public final class NodeOption {
       }
     }
     try {
-      var unused = InetAddress.getByName(address);
+      var _ = InetAddress.getByName(address);
     } catch (UnknownHostException e) {
       throw new ConfigException(
           "--node: '%s' is neither a host nor a node's name: %s".formatted(address, reason), e);

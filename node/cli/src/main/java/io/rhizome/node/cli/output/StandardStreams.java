@@ -39,7 +39,7 @@ public final class StandardStreams {
             Function.getFunction("kernel32", "GetStdHandle").invokePointer(new Object[] {device});
         int[] mode = {0};
         if (call("GetConsoleMode", handle, mode)) {
-          var unused = call("SetConsoleMode", handle, mode[0] | ENABLE_VIRTUAL_TERMINAL_PROCESSING);
+          var _ = call("SetConsoleMode", handle, mode[0] | ENABLE_VIRTUAL_TERMINAL_PROCESSING);
           return new PrintWriter(new BufferedWriter(new ConsoleWriter(handle)), true);
         }
       } catch (LinkageError e) {

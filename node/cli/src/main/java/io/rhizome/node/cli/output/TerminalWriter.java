@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.output;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.rhizome.text.Printable;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -34,6 +35,7 @@ public final class TerminalWriter extends PrintWriter {
   }
 
   @Override
+  @FormatMethod
   public PrintWriter format(String format, Object... arguments) {
     return format(Locale.ROOT, format, arguments);
   }

@@ -42,7 +42,7 @@ final class PipelineTailCommand implements Callable<Integer> {
     PrintWriter out = spec.commandLine().getOut();
     try (NodeClient client = node.connect()) {
       // The first call shows that the node answers and knows the pipeline.
-      var unused = client.pipelines(name);
+      var _ = client.pipelines(name);
       String cursor = "";
       long left = count;
       // A closed pipe, as after `| head`, ends the command.
@@ -77,7 +77,7 @@ final class PipelineTailCommand implements Callable<Integer> {
         }
         if (late) {
           // The command ends here if the silent node is the one that it asks.
-          var unused = client.pipelines(name);
+          var _ = client.pipelines(name);
         }
         if (!warned) {
           warn(

@@ -53,7 +53,7 @@ final class PipelineTrustCommand implements Callable<Integer> {
           PlannedChange.of(
               ResourceYaml.parse("pipeline trust", withFingerprint(body)).get(0), view.snapshot());
       if (planned.effect() != PlannedChange.Effect.UNCHANGED) {
-        var unused = view.propose(List.of(planned.change()));
+        var _ = view.propose(List.of(planned.change()));
       }
       String resource = planned.document().key().toString();
       String effect = planned.effect().text();

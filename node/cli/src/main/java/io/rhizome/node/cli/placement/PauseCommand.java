@@ -42,7 +42,7 @@ public class PauseCommand implements Callable<Integer> {
                 PreviewActionRequest.newBuilder().setAction("pause"),
                 spec.commandLine().getErr());
           }
-          var unused =
+          var _ =
               client
                   .adminWithProof(operator)
                   .pauseNode(

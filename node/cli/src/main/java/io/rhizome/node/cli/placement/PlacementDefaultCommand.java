@@ -30,7 +30,7 @@ final class PlacementDefaultCommand implements Callable<Integer> {
     try (PolicyView view = policy.openExcerpt()) {
       PlannedChange planned = PlannedChange.of(DefaultPlacement.document(), view.snapshot());
       if (planned.effect() != PlannedChange.Effect.UNCHANGED) {
-        var unused = view.propose(List.of(planned.change()));
+        var _ = view.propose(List.of(planned.change()));
       }
       String resource = planned.document().key().toString();
       String effect = planned.effect().text();

@@ -10,6 +10,7 @@ import io.rhizome.v1.Backlogs;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -48,7 +49,7 @@ final class BacklogOption {
               .formatted(String.join(". ", warnings)));
     }
     warnings.addAll(losses.unknown(found));
-    return warnings;
+    return Collections.unmodifiableList(warnings);
   }
 
   /** Checks and commits changes, prints the warnings, and returns the policy version. */

@@ -160,7 +160,7 @@ final class PolicyRecoverCommand implements Callable<Integer> {
   private void grantVote(NodeInfo chosen, Identity key) throws IOException, InterruptedException {
     String name = NodeChoice.name(chosen);
     ResourceKey enrollment = EnrollmentKind.NODE.key(chosen.getNodeId());
-    long unused =
+    long _ =
         repeat(
             () -> {
               try (PolicyView view =

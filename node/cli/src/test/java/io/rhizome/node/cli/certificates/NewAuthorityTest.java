@@ -42,7 +42,7 @@ class NewAuthorityTest {
 
   @Test
   void keepsTheFormerScopeAndTakesNoNameOnANodesWord() throws IOException {
-    var unused = MeshAuthority.create(dir, NameScope.of(List.of("old.example")));
+    var _ = MeshAuthority.create(dir, NameScope.of(List.of("old.example")));
 
     assertThat(replace(NODE).scope().orElseThrow().named())
         .containsExactlyInAnyOrder("old.example", "new.example");
@@ -50,7 +50,7 @@ class NewAuthorityTest {
 
   @Test
   void followsAnAuthorityWithoutAScopeWithTheHostsInUseAndListsThem() throws IOException {
-    var unused = MeshAuthority.loadOrCreate(dir);
+    var _ = MeshAuthority.loadOrCreate(dir);
 
     assertThat(replace(NODE).scope().orElseThrow().named())
         .containsExactlyInAnyOrder("claimed.example", "new.example");

@@ -175,7 +175,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   /** A leaf fetches the members of other leaves first, so that an operator's list is complete. */
   private void afterFindingAll(StreamObserver<?> observer, Runnable answer) {
-    var unused =
+    var _ =
         members
             .far()
             .findAll()
@@ -198,7 +198,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                     !id.equals(view.self())
                         && view.member(id).filter(member -> member.status().usable()).isPresent())
                 .toList();
-    var unused =
+    var _ =
         loads
             .ask(peers)
             .thenAccept(known -> {
@@ -280,7 +280,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       observer.onError(Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException());
       return;
     }
-    var unused =
+    var _ =
         response.whenComplete((explained, defect) -> {
           if (defect == null) {
             observer.onNext(explained);

@@ -111,7 +111,7 @@ final class MeshListings {
     SortedMap<Residency, ModelInfo.Builder> found =
         new TreeMap<>(
             Comparator.comparing(Residency::model)
-                .thenComparing(Residency::version)
+                .thenComparingLong(Residency::version)
                 .thenComparing(Residency::manifest));
     for (Sighting member : members.sightings().current().values()) {
       String id = member.id().toString();

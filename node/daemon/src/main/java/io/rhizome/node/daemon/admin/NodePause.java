@@ -58,7 +58,7 @@ public final class NodePause {
 
   private synchronized void evict() {
     if (freeing) {
-      var unused = models.evictLarge(this::onEvicted).whenComplete(this::onRound);
+      var _ = models.evictLarge(this::onEvicted).whenComplete(this::onRound);
     }
   }
 
@@ -73,7 +73,7 @@ public final class NodePause {
     if (failure != null) {
       log.warn("the pause has not freed the memory of all models: {}", failure.getMessage());
     } else if (!Boolean.TRUE.equals(all)) {
-      var unused =
+      var _ =
           runtime
               .completeOnTimeout(new CompletableFuture<Boolean>(), true, RETRY)
               .thenRun(this::evict);
@@ -84,7 +84,7 @@ public final class NodePause {
   private void reload() {
     for (Residency model : evicted) {
       if (models.isServed(model.model(), model.version())) {
-        var unused = models.place(model.model(), model.version(), true, progress -> {});
+        var _ = models.place(model.model(), model.version(), true, progress -> {});
       }
     }
     evicted.clear();

@@ -66,7 +66,7 @@ public final class PlainUpSettings {
       text.append("\n# The search for engines on loopback, unless 'engines' is set.\n");
       settings.forEach(setting -> text.append(setting.key() + ": " + setting.value() + "\n"));
       // A file in YAML's flow style, or with an end marker, takes no further lines.
-      var unused = YamlDocument.parse(file.toString(), text.toString());
+      var _ = YamlDocument.parse(file.toString(), text.toString());
       DurableFiles.replacePrivate(file.toRealPath(), text.toString());
       return true;
     } catch (IOException | InputException e) {

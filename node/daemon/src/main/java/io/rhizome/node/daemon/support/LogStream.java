@@ -61,7 +61,7 @@ final class LogStream {
     call.setOnCancelHandler(() -> end.complete(Status.CANCELLED));
     call.setOnReadyHandler(this::send);
     NodeLog.Subscription subscription = log.subscribe(threads, this::send);
-    var unused =
+    var _ =
         end.thenAccept(status -> {
           subscription.cancel();
           close(status);

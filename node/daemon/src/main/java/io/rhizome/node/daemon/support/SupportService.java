@@ -81,7 +81,7 @@ final class SupportService extends SupportServiceGrpc.SupportServiceImplBase {
   private void start(LogStream stream, Status atLimit) {
     streams.add(stream);
     CompletableFuture<Status> end = runtime.completeOnTimeout(stream.end(), atLimit, CALL_LIMIT);
-    var unused =
+    var _ =
         end.thenRun(() -> {
           streams.remove(stream);
           reading.release();

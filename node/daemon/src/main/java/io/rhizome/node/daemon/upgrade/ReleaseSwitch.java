@@ -249,7 +249,7 @@ public final class ReleaseSwitch {
   private void prepare() {
     busy = true;
     stage = stage == Stage.BLOCKED ? stage : Stage.FETCHING;
-    var unused =
+    var _ =
         parts
             .models()
             .releases()
@@ -335,7 +335,7 @@ public final class ReleaseSwitch {
 
   private void askForTurn(boolean firstTrial) {
     busy = true;
-    var unused =
+    var _ =
         parts
             .mesh()
             .findFarNodes(turns.promises(runtime.nanos()).keySet())

@@ -213,7 +213,7 @@ public final class UpgradeDriver implements AutoCloseable {
       return;
     }
     started = true;
-    var unused =
+    var _ =
         PolicyWatcher.ofKinds(
             store,
             Set.of(Kind.UPGRADE.text(), Kind.UPGRADE_STEP.text())::contains,
@@ -617,7 +617,7 @@ public final class UpgradeDriver implements AutoCloseable {
   }
 
   private void deleteOldReleases() {
-    var unused = models.releases().deleteUnwanted();
+    var _ = models.releases().deleteUnwanted();
     Set<String> kept = new TreeSet<>(Set.of(program == null ? "" : program.release()));
     if (attempt != null) {
       attempt.document().ownRelease().map(ReleaseDirectory::nameOf).ifPresent(kept::add);

@@ -19,7 +19,7 @@ final class UpgradePeerService extends UpgradePeerServiceGrpc.UpgradePeerService
 
   @Override
   public void askToStay(AskToStayRequest request, StreamObserver<AskToStayResponse> observer) {
-    var unused =
+    var _ =
         driver
             .onAsked(CallingPeer.KEY.get(), request)
             .whenComplete((promised, error) -> {

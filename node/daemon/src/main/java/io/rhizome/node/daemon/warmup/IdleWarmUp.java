@@ -202,7 +202,7 @@ public final class IdleWarmUp implements AutoCloseable {
             Prompts.Choice.DEFAULT);
     var unusedBatch = executor.batch(request);
     var unusedParts = executor.parts(request);
-    var unused =
+    var _ =
         executor.infer(
             request,
             new Executor.Responses() {

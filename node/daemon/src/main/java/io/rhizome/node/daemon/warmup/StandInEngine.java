@@ -80,7 +80,7 @@ public final class StandInEngine implements AutoCloseable {
 
   @Override
   public void close() {
-    var unused = port.close();
+    var _ = port.close();
   }
 
   private static final class Responder extends SimpleChannelInboundHandler<HttpObject> {
@@ -108,7 +108,7 @@ public final class StandInEngine implements AutoCloseable {
       HttpUtil.setTransferEncodingChunked(head, true);
       var unusedHead = context.write(head);
       for (String piece : isChat ? ANSWER : List.of(MODELS.formatted(model))) {
-        var unused =
+        var _ =
             context.write(new DefaultHttpContent(Unpooled.wrappedBuffer(piece.getBytes(UTF_8))));
       }
       var unusedEnd = context.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
@@ -116,7 +116,7 @@ public final class StandInEngine implements AutoCloseable {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      var unused = context.close();
+      var _ = context.close();
     }
   }
 }

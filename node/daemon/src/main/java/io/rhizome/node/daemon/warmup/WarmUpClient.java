@@ -107,7 +107,7 @@ public final class WarmUpClient implements Closeable {
     } else {
       post(path, JSON, INPUT + "\"data\":[0.5,1,-2.25," + number + "]}]}");
     }
-    var unused =
+    var _ =
         grpc.withDeadlineAfter(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS).modelInfer(tensors(node));
   }
 

@@ -154,7 +154,7 @@ class SupportServiceTest {
   }
 
   private void restart(String id) {
-    var unused =
+    var _ =
         SupportServiceGrpc.newBlockingStub(channel)
             .restart(RestartRequest.newBuilder().setNodeId(id).build());
   }

@@ -146,7 +146,7 @@ public final class FittedChat implements StreamHandle {
   /** Asks for the context that Ollama has just loaded, and goes on with it; 0 if it is unknown. */
   private void withLoaded(int askedTokens, IntConsumer next) {
     loadable = askedTokens;
-    var unused =
+    var _ =
         model
             .askLoadedTokens()
             .get()

@@ -153,7 +153,7 @@ public final class FittedTexts implements StreamHandle, ResponseListener {
               || engine.kind() == EngineKind.LLAMA_CPP)) {
         split(failure);
       } else if (isOllama() && asked.path().startsWith("/v1/")) {
-        var unused = engine.askContextTokens().get().thenAcceptAsync(this::refuse, context);
+        var _ = engine.askContextTokens().get().thenAcceptAsync(this::refuse, context);
       } else {
         fail(failure);
       }
@@ -217,7 +217,7 @@ public final class FittedTexts implements StreamHandle, ResponseListener {
       case OLLAMA -> send.accept(alone.put("truncate", true));
       case VLLM -> send.accept(alone.put("truncate_prompt_tokens", -1));
       default -> {
-        var unused =
+        var _ =
             engine
                 .askContextTokens()
                 .get()
@@ -270,7 +270,7 @@ public final class FittedTexts implements StreamHandle, ResponseListener {
           answer.cancel();
           fail(ServingError.cancelled());
         };
-    var unused =
+    var _ =
         answer.body.whenComplete((bytes, thrown) ->
             context.execute(() -> {
               ServingError failure = answer.failure();

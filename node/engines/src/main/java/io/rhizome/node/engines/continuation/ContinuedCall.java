@@ -82,7 +82,7 @@ public final class ContinuedCall implements StreamHandle {
     }
     return new AdaptedRequest(
         request,
-        (unused, listener) -> {
+        (_, listener) -> {
           ContinuedCall call =
               new ContinuedCall(engine, prefill, request.isLarge(), requester, listener);
           call.context.execute(() -> call.start(false));
@@ -101,7 +101,7 @@ public final class ContinuedCall implements StreamHandle {
             ? engine.probes().continues(engine, prefill, withSpace)
             : CompletableFuture.completedFuture(true);
     CompletableFuture<Long> tokens = countTokens(given);
-    var unused =
+    var _ =
         open.thenCombine(tokens, (continues, count) -> continues)
             .whenCompleteAsync(
                 (continues, failure) -> {

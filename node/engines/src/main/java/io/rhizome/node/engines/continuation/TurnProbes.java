@@ -88,7 +88,7 @@ public final class TurnProbes {
       }
     }
     String given = afterSpace ? WORD + "\n" : WORD;
-    var unused =
+    var _ =
         ask(engine, prefill, "")
             .thenCombine(
                 ask(engine, prefill, given),

@@ -108,7 +108,7 @@ public final class EngineConnection extends ChannelInboundHandlerAdapter {
     receiver = next;
     written = false;
     limits.onRequest();
-    var unused = channel.writeAndFlush(request).addListener(this::onWritten);
+    var _ = channel.writeAndFlush(request).addListener(this::onWritten);
   }
 
   private void onWritten(Future<?> write) {
@@ -128,7 +128,7 @@ public final class EngineConnection extends ChannelInboundHandlerAdapter {
   /** Ends the request without a further call of its receiver: HTTP/1 has no other way to cancel. */
   public void close() {
     receiver = null;
-    var unused = channel.close();
+    var _ = channel.close();
   }
 
   @Override
@@ -216,6 +216,6 @@ public final class EngineConnection extends ChannelInboundHandlerAdapter {
   /** Closing fails an unfinished write first, which tells an unsent request from a broken one. */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    var unused = context.close();
+    var _ = context.close();
   }
 }

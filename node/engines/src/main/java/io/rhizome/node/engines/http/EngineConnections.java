@@ -87,7 +87,7 @@ final class EngineConnections implements AutoCloseable {
     } else if (!engine.secure() || tls != null) {
       connect(loop, engine, ofLoop, request, receiver);
     } else {
-      var unused =
+      var _ =
           CompletableFuture.runAsync(this::prepareTls, blocking)
               .whenCompleteAsync(
                   (done, failure) -> {
@@ -126,7 +126,7 @@ final class EngineConnections implements AutoCloseable {
             .resolver(resolver)
             .handler(new HttpRequestEncoder())
             .connect(socketAddress(engine));
-    var unused =
+    var _ =
         connecting.addListener(done -> {
           if (done.isSuccess()) {
             setUp(connecting.channel(), engine, ofLoop).send(request, receiver);
@@ -158,6 +158,6 @@ final class EngineConnections implements AutoCloseable {
 
   @Override
   public void close() {
-    var unused = open.close();
+    var _ = open.close();
   }
 }

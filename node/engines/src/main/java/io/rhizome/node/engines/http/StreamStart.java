@@ -30,6 +30,7 @@ enum StreamStart {
               + "|(data: ?)?\\{\\s{0,16}\"error\": ?(\\{|\"[^\"])");
 
   /** Classifies the bytes that have come so far. */
+  @SuppressWarnings("JdkObsolete") // This is a scanner: more bytes may complete a match.
   static StreamStart of(byte[] start) {
     String text = new String(start, StandardCharsets.ISO_8859_1);
     Matcher opening = OPENING.matcher(text);

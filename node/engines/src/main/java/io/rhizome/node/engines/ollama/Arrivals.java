@@ -65,7 +65,7 @@ final class Arrivals implements AutoCloseable {
       running.put(model, new Arrival(thread, watchers));
       runtime.atNormalPriority(thread::start);
     }
-    var unused = watcher.done().whenComplete((done, failure) -> leave(model, watcher));
+    var _ = watcher.done().whenComplete((done, failure) -> leave(model, watcher));
     return watcher.done();
   }
 

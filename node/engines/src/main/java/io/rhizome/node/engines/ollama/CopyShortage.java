@@ -7,6 +7,7 @@ import io.rhizome.scheduler.Rendezvous;
 import io.rhizome.scheduler.placement.PlacementRule;
 import io.rhizome.scheduler.placement.Quota;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +58,6 @@ record CopyShortage(int missing, List<NodeId> before) {
         shortages.add(new CopyShortage(quota.min() - copies, candidates.subList(0, rank)));
       }
     }
-    return shortages;
+    return Collections.unmodifiableList(shortages);
   }
 }

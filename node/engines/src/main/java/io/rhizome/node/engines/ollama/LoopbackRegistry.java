@@ -169,6 +169,6 @@ final class LoopbackRegistry implements AutoCloseable {
 
   @Override
   public void close() {
-    var unused = server.stop();
+    var _ = server.stop();
   }
 }

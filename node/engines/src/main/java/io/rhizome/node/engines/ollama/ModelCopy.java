@@ -173,7 +173,7 @@ final class ModelCopy {
                 }
               }
             });
-    var unused = pull.whenComplete((answer, failure) -> registry.endRequests());
+    var _ = pull.whenComplete((answer, failure) -> registry.endRequests());
     try {
       for (var part = registry.next(); part.isPresent(); part = registry.next()) {
         requireRoom(spareBytes);
@@ -209,7 +209,7 @@ final class ModelCopy {
 
   private void requireRoom(long spareBytes) throws ModelException, InterruptedException {
     if (missingBytes() > spareBytes) {
-      var unused = succeeds(resumed, REPORT_SECONDS, TimeUnit.SECONDS);
+      var _ = succeeds(resumed, REPORT_SECONDS, TimeUnit.SECONDS);
     }
     if (missingBytes() > spareBytes) {
       throw new ModelException(
@@ -226,7 +226,7 @@ final class ModelCopy {
   private void send(LoopbackRegistry.Part part) throws ModelException, InterruptedException {
     HttpResponseWriter body = part.body();
     if (part.mayHangUp()) {
-      var unused = succeeds(body.whenComplete(), HANG_UP_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = succeeds(body.whenComplete(), HANG_UP_MILLIS, TimeUnit.MILLISECONDS);
     }
     if (!body.isOpen() || (part.unsentHead() != null && !body.tryWrite(part.unsentHead()))) {
       return;

@@ -109,7 +109,7 @@ record OllamaDirectory(Path models) {
    * @throws ModelException if the manifest has an unknown form
    */
   Optional<OllamaManifest> manifest(OllamaName name, Digest id) throws IOException, ModelException {
-    var unused = Files.readAttributes(models, BasicFileAttributes.class);
+    var _ = Files.readAttributes(models, BasicFileAttributes.class);
     Optional<ByteString> bytes =
         readIfIs(id, () -> models.resolve("blobs").resolve("sha256-" + id));
     if (bytes.isEmpty()) {

@@ -99,7 +99,7 @@ public final class OllamaEndpoints {
     CompletableFuture<Void> pull =
         models.get().pull(name, insecure, streams ? stream::onProgress : step -> {});
     // As at Ollama, a client that leaves stops the download.
-    var unused = ctx.log().whenComplete().thenRun(() -> pull.cancel(false));
+    var _ = ctx.log().whenComplete().thenRun(() -> pull.cancel(false));
     if (!streams) {
       return answer(pull, "{\"status\":\"success\"}");
     }

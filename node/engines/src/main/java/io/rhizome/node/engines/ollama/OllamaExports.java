@@ -179,12 +179,12 @@ final class OllamaExports {
     }
     try {
       if (ollamas.onThisMachine(failed.model()).isPresent()) {
-        var unused = failed.directory().manifest(failed.name(), failed.id());
+        var _ = failed.directory().manifest(failed.name(), failed.id());
       }
       unreadable = null;
     } catch (IOException e) {
       // The remedy may have changed, if the first one opened only a part of the way.
-      var unused = cannotRead(failed.model(), failed.name(), failed.id(), failed.directory(), e);
+      var _ = cannotRead(failed.model(), failed.name(), failed.id(), failed.directory(), e);
     } catch (ModelException e) {
       unreadable = null;
     }

@@ -90,7 +90,7 @@ public final class OllamaFeature implements Feature, ClientRoutes {
 
   @Override
   public void drain() {
-    var unused = arrivals.stop();
+    var _ = arrivals.stop();
   }
 
   @Override

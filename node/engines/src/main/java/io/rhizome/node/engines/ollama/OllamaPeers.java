@@ -64,7 +64,7 @@ record OllamaPeers(PeerCalls control, PeerCalls bulk, Function<String, RelayRule
 
   /** Asks a holder to unload a model. If that fails, its Ollama does so after its own time. */
   void stop(Holder holder) {
-    var unused =
+    var _ =
         control.call(
             holder.id(),
             OllamaPeerServiceGrpc.getStopOllamaModelMethod(),

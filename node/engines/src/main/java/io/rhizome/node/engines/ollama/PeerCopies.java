@@ -157,7 +157,7 @@ final class PeerCopies {
     public CompletableFuture<ByteString> range(
         Holder holder, String digest, long offset, int length) {
       CompletableFuture<ByteString> call = peers.range(holder, digest, offset, length);
-      var unused = call.thenAccept(data -> transfers.counters().addFetched(data.size()));
+      var _ = call.thenAccept(data -> transfers.counters().addFetched(data.size()));
       return call;
     }
 

@@ -115,7 +115,7 @@ public final class VectorProbes {
             .put("model", model.requestName())
             .put("input", VectorFingerprint.TEXTS.get(samples.size()))
             .toString();
-    var unused = embed.apply(model, body).thenAccept(page -> onPage(model, probe, samples, page));
+    var _ = embed.apply(model, body).thenAccept(page -> onPage(model, probe, samples, page));
   }
 
   private void onPage(EngineModel model, Probe probe, List<float[]> samples, EnginePage page) {

@@ -161,7 +161,7 @@ public final class EngineQueue {
         return stuck;
       }
     }
-    var unused = test.apply(embeds).thenAccept(this::onTest);
+    var _ = test.apply(embeds).thenAccept(this::onTest);
     return stuck;
   }
 

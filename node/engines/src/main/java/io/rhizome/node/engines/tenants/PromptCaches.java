@@ -97,7 +97,7 @@ public final class PromptCaches {
     DeferredCall call = new DeferredCall();
     ServingError kept =
         new ServingError(ErrorCode.UNAVAILABLE, "the engine did not clear another tenant's cache");
-    var unused =
+    var _ =
         CompletableFuture.allOf(
                 use.foreign.stream()
                     .map(slot ->

@@ -200,10 +200,8 @@ final class OwnChat {
 
   /** Adds an input item of the Responses API, and returns the message that has it. */
   private ObjectNode addItem(JsonNode item) {
-    switch (item.path("type").asText("message")) {
-      case "message" -> {
-        return add(item.path("role").asText(), item.path("content"));
-      }
+    return switch (item.path("type").asText("message")) {
+      case "message" -> add(item.path("role").asText(), item.path("content"));
       case "function_call" -> {
         ObjectNode caller =
             messages.path(messages.size() - 1) instanceof ObjectNode last
@@ -211,15 +209,12 @@ final class OwnChat {
                 ? last
                 : add("assistant", MissingNode.getInstance());
         addCall(caller, item.path("call_id"), item.path("name"), item.path("arguments"));
-        return caller;
+        yield caller;
       }
-      case "function_call_output" -> {
-        return add("tool", item.path("output")).put("tool_call_id", item.path("call_id").asText());
-      }
-      default -> {
-        return add("user", item);
-      }
-    }
+      case "function_call_output" ->
+          add("tool", item.path("output")).put("tool_call_id", item.path("call_id").asText());
+      default -> add("user", item);
+    };
   }
 
   private void addSystem(JsonNode content) {

@@ -70,7 +70,7 @@ record ResponseLimit(
     }
     DeferredCall call = new DeferredCall();
     TokenizerCall tokenizer = new TokenizerCall(count -> engine.apply(tokenize, count));
-    var unused = tokenizer.count().thenAccept(count -> call.set(send(beside(count), listener)));
+    var _ = tokenizer.count().thenAccept(count -> call.set(send(beside(count), listener)));
     return new StreamHandle() {
       @Override
       public void request(int chunks) {

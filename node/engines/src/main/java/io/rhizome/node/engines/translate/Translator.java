@@ -170,7 +170,7 @@ public record Translator(
     if (!texts) {
       throw new MalformedException("field 'input' must be a string or an array of strings");
     }
-    var unused = Fields.flag(asked, "truncate", true);
+    var _ = Fields.flag(asked, "truncate", true);
     String name = Fields.text(asked, "model");
     if (input.isEmpty() && input.asText("").isEmpty()) {
       return answer(
@@ -272,14 +272,13 @@ public record Translator(
       EngineRequest sent, ResponseFormat format, Function<ResponseListener, StreamHandle> send) {
     return new AdaptedRequest(
         sent,
-        (unused, listener) ->
-            new TranslatedResponse(format, requester, threads, listener).start(send));
+        (_, listener) -> new TranslatedResponse(format, requester, threads, listener).start(send));
   }
 
   /** Answers without the engine. */
   private AdaptedRequest answer(byte[] body) {
     return new AdaptedRequest(
         request,
-        (unused, listener) -> TranslatedResponse.of(Map.of(), body, requester, threads, listener));
+        (_, listener) -> TranslatedResponse.of(Map.of(), body, requester, threads, listener));
   }
 }

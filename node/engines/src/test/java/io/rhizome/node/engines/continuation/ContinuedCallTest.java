@@ -175,7 +175,7 @@ data: {'type':'message_stop'}
     ContinuingEngine engine = new ContinuingEngine(model, dialect, ollama, probes, this::send);
     ContinuedCall.adapt(kept.next(), engine, FakeRequester.ANONYMOUS)
         .relay()
-        .start(unused -> StreamHandle.NONE, new Client())
+        .start(_ -> StreamHandle.NONE, new Client())
         .request(100);
   }
 

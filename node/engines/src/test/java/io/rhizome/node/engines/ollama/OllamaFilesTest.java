@@ -106,8 +106,11 @@ class OllamaFilesTest {
 
   @Test
   void findsTheDirectoryInAModelfile() {
-    String modelfile = "# FROM a:1b\n\nFROM /srv/my models/blobs/%s\nTEMPLATE x\n";
-    assertThat(OllamaDirectory.of(modelfile.formatted(DIGEST.replace(':', '-'))))
+
+    assertThat(
+            OllamaDirectory.of(
+                "# FROM a:1b\n\nFROM /srv/my models/blobs/%s\nTEMPLATE x\n"
+                    .formatted(DIGEST.replace(':', '-'))))
         .contains(new OllamaDirectory(Path.of("/srv/my models")));
     assertThat(OllamaDirectory.of("FROM a:cloud\n")).isEmpty();
   }

@@ -231,7 +231,7 @@ class EngineQueueTest {
   private void pass(int seconds, boolean down) {
     nowNanos += seconds * SECOND;
     queue.tick();
-    var unused = queue.watchProgress(true, embeds -> new CompletableFuture<>());
+    var _ = queue.watchProgress(true, embeds -> new CompletableFuture<>());
     queue.giveUpIfStopped(down);
   }
 

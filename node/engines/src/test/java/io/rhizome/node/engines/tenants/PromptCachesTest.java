@@ -162,7 +162,7 @@ class PromptCachesTest {
   private Sent send(String tenant, String path, String more) {
     byte[] body = ("{'model':'m'" + more + "}\n").replace('\'', '"').getBytes(UTF_8);
     FakeRequester from = FakeRequester.of(tenant);
-    var unused =
+    var _ =
         isolation.call(
             new EngineRequest("POST", path, headers, body),
             from,

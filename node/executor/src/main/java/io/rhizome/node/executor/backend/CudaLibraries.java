@@ -41,6 +41,7 @@ final class CudaLibraries {
     }
   }
 
+  @SuppressWarnings("restricted") // The launcher enables native access.
   private static boolean load(Path file) {
     try {
       System.load(file.toString());

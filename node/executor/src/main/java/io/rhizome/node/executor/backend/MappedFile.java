@@ -33,7 +33,7 @@ public record MappedFile(ByteBuffer bytes) implements Closeable {
       instance.setAccessible(true);
       unsafe.getMethod("invokeCleaner", ByteBuffer.class).invoke(instance.get(null), bytes);
     } catch (ReflectiveOperationException e) {
-      throw new IOException("this Java cannot unmap a model's file; use Java 17 to 25", e);
+      throw new IOException("this Java cannot unmap a model's file; use Java 25", e);
     }
   }
 }

@@ -67,7 +67,7 @@ public final class OnnxBackend implements Backend {
 
   @Override
   public void start() throws InferenceException {
-    var unused = runtime.start();
+    var _ = runtime.start();
   }
 
   @Override

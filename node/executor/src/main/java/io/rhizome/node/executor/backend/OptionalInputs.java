@@ -14,6 +14,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -156,7 +157,7 @@ public final class OptionalInputs {
         defaults.add(tensor.get());
       }
     }
-    return defaults;
+    return Collections.unmodifiableList(defaults);
   }
 
   private static Optional<Tensor> decode(ByteBuffer message) {

@@ -21,6 +21,7 @@ final class TorchErrors {
   }
 
   /** Returns {@link #brief} of the exception and of its root cause. */
+  @SuppressWarnings("ReferenceEquality") // Only the same instance counts.
   static String root(Throwable e) {
     Throwable root = e;
     while (root.getCause() != null) {

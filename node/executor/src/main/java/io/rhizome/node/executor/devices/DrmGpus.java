@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -41,7 +42,7 @@ record DrmGpus(Path directory) implements GpuSource {
       }
     }
     gpus.sort(Comparator.comparing(Gpu::uuid));
-    return gpus;
+    return Collections.unmodifiableList(gpus);
   }
 
   private static Gpu describe(Vendor vendor, Path device) {

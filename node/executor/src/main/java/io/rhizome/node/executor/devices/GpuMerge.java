@@ -59,7 +59,7 @@ final class GpuMerge {
   private static Comparator<Gpu> likeness(Gpu listed) {
     return Comparator.comparing((Gpu known) -> !known.name().equals(listed.name()))
         .thenComparing(known -> known.kind() != listed.kind())
-        .thenComparing(known -> Math.abs(known.totalBytes() - listed.totalBytes()));
+        .thenComparingLong(known -> Math.abs(known.totalBytes() - listed.totalBytes()));
   }
 
   private static Gpu combine(Gpu known, Gpu listed) {

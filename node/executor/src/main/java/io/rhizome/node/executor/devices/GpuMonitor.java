@@ -124,7 +124,7 @@ public final class GpuMonitor implements AutoCloseable {
             .toList();
     if (!polling && (!latest.isEmpty() || !fault.isEmpty())) {
       polling = true;
-      var unused =
+      var _ =
           timer.scheduleWithFixedDelay(
               this::poll, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
     }

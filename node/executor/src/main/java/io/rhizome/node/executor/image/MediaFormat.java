@@ -111,7 +111,6 @@ public enum MediaFormat {
     }
   }
 
-  /** Taggers also put ID3 before AAC and FLAC. The tag's size has seven bits in each byte. */
   /**
    * Tells an image from a text, where either may stand. An image is a file, its Base64, or a {@code
    * data:} URL. A text may begin as a file does, but has no control characters in place of a
@@ -132,6 +131,7 @@ public enum MediaFormat {
     return of(ByteBuffer.wrap(decoded)).filter(MediaFormat::isImage).isPresent();
   }
 
+  /** Taggers also put ID3 before AAC and FLAC. The tag's size has seven bits in each byte. */
   private static MediaFormat afterTag(ByteBuffer file) {
     int size = 0;
     for (int i = ID3_SIZE_OFFSET; i < Math.min(ID3_HEADER_BYTES, file.limit()); i++) {

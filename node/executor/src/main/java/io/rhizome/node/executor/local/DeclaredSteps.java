@@ -284,7 +284,7 @@ final class DeclaredSteps implements AutoCloseable {
       throws InferenceException {
     List<String> wanted = options.outputs();
     if (!options.prompt().name().isEmpty()) {
-      var unused =
+      var _ =
           (task != null && areEncoded(inputs) ? task.prompts() : Prompts.NONE)
               .choose(options.prompt());
     }

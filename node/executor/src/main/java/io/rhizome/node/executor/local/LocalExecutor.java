@@ -531,7 +531,7 @@ public final class LocalExecutor implements Executor {
       }
     }
     if (!tasks.isEmpty()) {
-      var unused = submit(new TaskGroup(tasks), tasks);
+      var _ = submit(new TaskGroup(tasks), tasks);
     }
     return handles;
   }

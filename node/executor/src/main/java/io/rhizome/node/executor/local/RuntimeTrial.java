@@ -187,7 +187,7 @@ final class RuntimeTrial {
 
   private long time(ResidentModel model, List<Tensor> request) throws InferenceException {
     long start = clock.getAsLong();
-    var unused = answer(model, request);
+    var _ = answer(model, request);
     return clock.getAsLong() - start;
   }
 

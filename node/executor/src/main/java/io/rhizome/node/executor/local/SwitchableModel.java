@@ -289,6 +289,6 @@ final class SwitchableModel implements LoadedModel {
     if (held != null) {
       held.close();
     }
-    var unused = dropFaster("");
+    var _ = dropFaster("");
   }
 }

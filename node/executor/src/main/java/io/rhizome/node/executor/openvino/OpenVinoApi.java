@@ -45,7 +45,7 @@ final class OpenVinoApi {
       NativeExit.watch();
       try {
         FunctionMapper names =
-            (unused, method) ->
+            (_, method) ->
                 "ov_" + method.getName().replaceAll("[A-Z]", "_$0").toLowerCase(Locale.ROOT);
         library =
             NativeLibrary.getInstance(

@@ -98,7 +98,7 @@ public final class ImageSteps implements ModelTask {
     if (inputs.size() != 1 || inputs.get(0).shape().size() != 4) {
       throw new IllegalArgumentException("its inputs " + inputs + " are not one batch of images");
     }
-    Preprocess unused = ImageProcessor.compile(files, inputs.get(0));
+    var _ = ImageProcessor.compile(files, inputs.get(0));
     return new TensorSpec(IMAGE, Datatype.BYTES, inputs.get(0).shape().subList(0, 1));
   }
 

@@ -4,6 +4,7 @@ package io.rhizome.node.executor.tasks;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.store.TensorSpec;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -53,7 +54,7 @@ record ModelConfig(ModelSettings settings) {
       }
       labels.add(label.asText());
     }
-    return labels;
+    return Collections.unmodifiableList(labels);
   }
 
   /**

@@ -26,7 +26,7 @@ final class TextRegression implements ModelTask {
   static TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
       throws IOException {
     TensorSpec text = TextTokenizer.text(files, inputs);
-    var unused = files.config().labels(outputs.get(FloatTensors.find(outputs, LOGITS, 2)));
+    var _ = files.config().labels(outputs.get(FloatTensors.find(outputs, LOGITS, 2)));
     return new TaskSpec(
         TaskType.TEXT_REGRESSION.id(),
         List.of(text),

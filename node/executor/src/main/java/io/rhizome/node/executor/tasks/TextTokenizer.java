@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
@@ -207,7 +208,7 @@ final class TextTokenizer implements AutoCloseable {
       List<Tokens> text = List.of(encode(tokenizer.decode(ids, true)).truncate(longest - 1, false));
       samples.add(new PaddingSample(tensors(text), Tokens.tensors(text, inputs, longest, layout)));
     }
-    return samples;
+    return Collections.unmodifiableList(samples);
   }
 
   /**

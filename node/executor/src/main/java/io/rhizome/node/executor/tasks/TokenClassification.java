@@ -55,7 +55,7 @@ final class TokenClassification implements ModelTask {
   static TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
       throws IOException {
     TensorSpec text = TextTokenizer.text(files, inputs);
-    var unused = files.config().labels(outputs.get(FloatTensors.find(outputs, LOGITS, 3)));
+    var _ = files.config().labels(outputs.get(FloatTensors.find(outputs, LOGITS, 3)));
     return new TaskSpec(
         TaskType.TOKEN_CLASSIFICATION.id(),
         List.of(text),

@@ -73,7 +73,7 @@ final class YoloDetection implements ModelTask {
 
   static TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
       throws IOException {
-    var unused = YoloExport.read(files, inputs, outputs);
+    var _ = YoloExport.read(files, inputs, outputs);
     return new TaskSpec(
         TaskType.YOLO_DETECTION.id(),
         List.of(new TensorSpec(ImageSteps.IMAGE, Datatype.BYTES, List.of(-1L))),

@@ -72,8 +72,7 @@ public final class GpuTrial implements AutoCloseable {
   public Outcome run(String format, Device gpu) throws IOException, InterruptedException {
     Workload workload = workload(format);
     try {
-      var unused =
-          executor.place(id(format), workload.manifest(), new DeviceChoice(gpu), GpuRoom.AS_IS);
+      var _ = executor.place(id(format), workload.manifest(), new DeviceChoice(gpu), GpuRoom.AS_IS);
     } catch (InferenceException e) {
       return new Outcome(
           Verdict.SKIPPED,
@@ -126,7 +125,7 @@ public final class GpuTrial implements AutoCloseable {
       long startNanos = System.nanoTime();
       long items = 0;
       do {
-        var unused = workload.run(executor, id);
+        var _ = workload.run(executor, id);
         items += workload.items();
       } while (System.nanoTime() - startNanos < MEASURE_NANOS);
       return new Measurement(answer, items * 1e9 / (System.nanoTime() - startNanos));

@@ -56,7 +56,7 @@ class OnnxThreadsTest {
     try (OrtSession session = open(2)) {
       OnnxThreads threads = control(session, 2, new AtomicInteger(1));
       try {
-        var unused = run(session, threads, 2);
+        var _ = run(session, threads, 2);
         await().atMost(LIMIT).untilAsserted(() -> assertThat(threads.parkedThreads()).isEqualTo(1));
       } finally {
         threads.close();

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compares decoding of every image type with Pillow's; see {@code make_images.py}. */
 class GoldenImagesTest {
-  private record Golden(String file, String colours, int height, int width, List<Float> samples) {
+  record Golden(String file, String colours, int height, int width, List<Float> samples) {
     static Golden of(String line) {
       List<String> words = List.of(line.split(" "));
       return new Golden(

@@ -232,14 +232,14 @@ class LargeRequestsTest {
       for (int i = 0; i < 2; i++) {
         new Thread(
                 () -> {
-                  var unused = infer(executor, request(id("m"), longText));
+                  var _ = infer(executor, request(id("m"), longText));
                 })
             .start();
       }
       await().until(() -> executor.inFlight() == 2 && calls.size() == 1);
       new Thread(
               () -> {
-                var unused = infer(executor, request(id("m"), texts("text", List.of("cat"))));
+                var _ = infer(executor, request(id("m"), texts("text", List.of("cat"))));
               })
           .start();
 

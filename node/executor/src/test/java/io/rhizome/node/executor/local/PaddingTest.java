@@ -97,7 +97,7 @@ class PaddingTest {
       await(executor.load(id("m"), manifest, folder, Device.CPU));
       sawPadding = false;
 
-      var unused = executor.inferTogether(calls);
+      var _ = executor.inferTogether(calls);
 
       for (int i = 0; i < CLIENTS; i++) {
         float[] expected = new float[TEXTS];

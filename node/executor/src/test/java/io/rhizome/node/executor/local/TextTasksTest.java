@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.Executor.Call;
-import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
@@ -137,7 +136,7 @@ class TextTasksTest {
     RecordingListener cat = new RecordingListener();
     RecordingListener others = new RecordingListener();
 
-    List<Cancellable> unused =
+    var _ =
         executor.inferTogether(
             List.of(
                 new Call(request(id("embedding"), texts("text", "Cat")), cat),
@@ -154,7 +153,7 @@ class TextTasksTest {
     RecordingListener whole = new RecordingListener();
     RecordingListener cut = new RecordingListener();
 
-    List<Cancellable> unused =
+    var _ =
         executor.inferTogether(
             List.of(
                 new Call(request(id("embedding"), texts("text", "cat cat cat cat")), whole),

@@ -168,7 +168,7 @@ class OpenVinoTest {
         new OpenVino(libraries, workers)
             .load(ENCODER, RESOURCES, scratch, new Settings(false, false))) {
       model.complete();
-      var unused = alone ? model.runOnAllCores(tokens(5)) : model.run(tokens(5));
+      var _ = alone ? model.runOnAllCores(tokens(5)) : model.run(tokens(5));
       List<Tensor> unequal = List.of(tokens(5).get(0), tokens(7).get(1));
 
       assertThatThrownBy(() -> (alone ? model.runOnAllCores(unequal) : model.run(unequal)).size())

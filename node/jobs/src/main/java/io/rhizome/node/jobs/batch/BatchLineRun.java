@@ -47,7 +47,7 @@ final class BatchLineRun implements ResponseListener {
   /** Requests the whole response. */
   void read(StreamHandle call) {
     call.request(Integer.MAX_VALUE);
-    var unused = outcome.whenComplete((done, failure) -> call.cancel());
+    var _ = outcome.whenComplete((done, failure) -> call.cancel());
   }
 
   @Override

@@ -162,7 +162,7 @@ public final class GrpcOtherSites implements OtherSites {
         HandOverPart.newBuilder()
             .setJob(UnsafeByteOperations.unsafeWrap(SiteMessages.toBytes(job)))
             .build();
-    var unused =
+    var _ =
         callSite(
             site,
             Lane.BULK,
@@ -237,7 +237,7 @@ public final class GrpcOtherSites implements OtherSites {
   @Override
   public void giveUp(String site, JobId job) throws IOException {
     try {
-      var unused = ask(site, JobExchangeGrpc.getGiveUpMethod(), job);
+      var _ = ask(site, JobExchangeGrpc.getGiveUpMethod(), job);
     } catch (UnknownJobException e) {
       // The job is already gone.
     }

@@ -242,7 +242,7 @@ public final class GrpcSitePeers implements SitePeers {
     JobPart first =
         JobPart.newBuilder().setEntry(UnsafeByteOperations.unsafeWrap(entry.encode())).build();
     try {
-      var unused =
+      var _ =
           sending.run(taker -> {
             taker.accept(first);
             from.read(entry, piece -> taker.accept(message(piece)));
@@ -294,7 +294,7 @@ public final class GrpcSitePeers implements SitePeers {
   @Override
   public void keepAnswer(String peer, JobId id, Digest digest, byte[] answer) throws IOException {
     try {
-      var unused =
+      var _ =
           call(
               peer,
               SiteServiceGrpc.getKeepAnswerMethod(),
@@ -346,7 +346,7 @@ public final class GrpcSitePeers implements SitePeers {
               .toByteArray();
       return Digest.sha256(answer).equals(digest) ? Optional.of(answer) : Optional.empty();
     } catch (StatusRuntimeException e) {
-      var unused = notFound(peer, e);
+      var _ = notFound(peer, e);
       return Optional.empty();
     }
   }

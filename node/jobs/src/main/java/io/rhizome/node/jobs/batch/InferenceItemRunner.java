@@ -104,8 +104,7 @@ final class InferenceItemRunner implements ItemRunner {
       return runLine(sender, name, parsed);
     }
     ItemResponse reply = new ItemResponse();
-    var unused =
-        ingress.serve(sender, new TensorItem(name, parsed, maxBytes, memory.hold()), reply);
+    var _ = ingress.serve(sender, new TensorItem(name, parsed, maxBytes, memory.hold()), reply);
     return reply.outcome;
   }
 

@@ -173,7 +173,7 @@ public final class JobEndpoints {
     JobResults results = new JobResults(pages, sender.hold());
     try {
       // Reads the first page now, so that a failure still becomes the status.
-      var unused = results.readPage();
+      var _ = results.readPage();
     } catch (JobException | RuntimeException e) {
       sender.hold().release();
       throw e;

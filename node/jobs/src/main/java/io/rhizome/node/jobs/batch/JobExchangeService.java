@@ -210,7 +210,7 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
         return;
       }
       try {
-        var unused = current.accept();
+        var _ = current.accept();
         ended = true;
         close();
         observer.onNext(HandOverResponse.getDefaultInstance());
@@ -273,7 +273,7 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
     answer(
         observer,
         () -> {
-          var unused = jobs.cancel(handed(request.getId()).job().id());
+          var _ = jobs.cancel(handed(request.getId()).job().id());
           observer.onNext(GiveUpResponse.getDefaultInstance());
           observer.onCompleted();
         });

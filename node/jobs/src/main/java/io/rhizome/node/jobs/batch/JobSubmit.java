@@ -235,7 +235,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
               }
             },
             parts.blocking());
-    var unused =
+    var _ =
         work.whenComplete((done, failure) -> {
           if (failure != null) {
             fail(failure);

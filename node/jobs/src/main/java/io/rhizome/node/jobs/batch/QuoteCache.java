@@ -83,8 +83,7 @@ final class QuoteCache {
               .build();
       List<NodeId> asked =
           nodes.allowed().stream().map(NodeView::id).limit(MAX_NODES_ASKED).toList();
-      var unused =
-          ask(asked, request, loaded, new Silent()).thenAccept(answer -> keep(entry, answer));
+      var _ = ask(asked, request, loaded, new Silent()).thenAccept(answer -> keep(entry, answer));
     }
     return Optional.ofNullable(entry.answer);
   }

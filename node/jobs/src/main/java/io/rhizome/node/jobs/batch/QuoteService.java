@@ -49,7 +49,7 @@ final class QuoteService extends JobQuoteServiceGrpc.JobQuoteServiceImplBase {
 
   @Override
   public void getQuote(GetQuoteRequest request, StreamObserver<GetQuoteResponse> observer) {
-    var unused =
+    var _ =
         quote(request)
             .whenComplete((quote, error) -> {
               if (error == null) {

@@ -50,7 +50,7 @@ final class ResultSender implements Runnable {
   }
 
   private void runSoon(Runnable task) {
-    var unused = timers.schedule(() -> runNow(task), WAIT_NANOS);
+    var _ = timers.schedule(() -> runNow(task), WAIT_NANOS);
   }
 
   private void runNow(Runnable task) {

@@ -137,7 +137,7 @@ final class SitePolls {
       }
       peer.polls++;
     }
-    var unused = site.poll(id).thenAccept(answered -> onEnd(id, peer, answered));
+    var _ = site.poll(id).thenAccept(answered -> onEnd(id, peer, answered));
   }
 
   private void onEnd(NodeId id, Peer peer, boolean answered) {

@@ -300,7 +300,7 @@ public final class Block {
       int[] starts = new int[rows + 1];
       for (int row = 1; row <= rows; row++) {
         for (long i = 0; i < texts; i++) {
-          var unused = ByteStrings.next(rest);
+          var _ = ByteStrings.next(rest);
         }
         starts[row] = texts > 0 ? rest.position() : row * (rest.limit() / rows);
       }

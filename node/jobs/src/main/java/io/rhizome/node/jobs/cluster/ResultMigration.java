@@ -226,7 +226,7 @@ final class ResultMigration {
       Optional<SliceState> mine = to.change(slice, SliceChange.claim(CLAIMANT, seen));
       if (mine.isPresent()) {
         int failed = (int) all.stream().filter(ItemResult::failed).count();
-        var unused = to.change(slice, SliceChange.finish(mine.get(), failed));
+        var _ = to.change(slice, SliceChange.finish(mine.get(), failed));
       }
     }
   }

@@ -152,6 +152,7 @@ final class StoreMember implements AutoCloseable {
     return cluster != null && !importPending && !cluster.isRebalancing();
   }
 
+  @SuppressWarnings("ReferenceEquality") // Only the same instance counts.
   private void executePlan(@Nullable Cluster now, Collection<SitePeer> neighbours)
       throws IOException {
     Optional<String> formerName = now == null ? files.formerName(node.name()) : Optional.empty();

@@ -274,7 +274,7 @@ final class IgniteJobStore implements JobStore {
         () -> {
           for (int i = 0; i < MAX_WRITES; i++) {
             long before = ignite.cluster().topologyVersion();
-            var unused = results.invoke(key(slice), change);
+            var _ = results.invoke(key(slice), change);
             if (ignite.cluster().topologyVersion() == before) {
               return true;
             }
@@ -344,7 +344,7 @@ final class IgniteJobStore implements JobStore {
               return kept.get();
             }
             String value = job.submittedMillis() + " " + embedder;
-            var unused = slices.invoke(key, new StateChange(SliceChange.claim(value, seen)));
+            var _ = slices.invoke(key, new StateChange(SliceChange.claim(value, seen)));
           }
           throw new JobException(Code.UNAVAILABLE, "the job's embedder is stored later");
         });

@@ -470,7 +470,7 @@ public final class Journal {
     long end = entry.slices().get(slice.number()).end();
     try (SliceItems items = new SliceItems(open(entry.job()), begin, end)) {
       for (int item = slice.first(); item < first; item++) {
-        var unused = items.nextStart(0);
+        var _ = items.nextStart(0);
       }
       List<byte[]> starts = new ArrayList<>();
       while (starts.size() < Math.min(count, slice.first() + slice.count() - first)) {

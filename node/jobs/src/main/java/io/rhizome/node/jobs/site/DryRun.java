@@ -45,7 +45,7 @@ final class DryRun implements Jobs.Upload {
 
   @Override
   public void add(byte[] item) throws JobException {
-    var unused = limits.require(item.length, items, bytes, blockSize);
+    var _ = limits.require(item.length, items, bytes, blockSize);
     samples.add(item);
     items++;
     bytes += item.length;

@@ -279,7 +279,7 @@ final class JobAcceptor {
     JobStore store = context.openStore();
     try {
       Optional<JournalEntry> here = context.journal().entry(job.id());
-      var unused =
+      var _ =
           here.isPresent() ? replicator.add(store, here.get(), context.journal()) : store.add(job);
     } catch (IOException e) {
       throw JobException.diskFull(e);
@@ -290,7 +290,7 @@ final class JobAcceptor {
 
   private void addToStore(JobStore store, Job job) {
     try {
-      var unused = store.add(job);
+      var _ = store.add(job);
       added.run();
     } catch (JobException e) {
       log.debug("jobs: job {} will be added to the store later: {}", job.id(), e.getMessage());

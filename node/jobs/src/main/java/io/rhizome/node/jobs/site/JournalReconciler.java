@@ -279,7 +279,7 @@ public final class JournalReconciler implements AutoCloseable {
     JobStore.Entry recorded = context.journal().cancellations().entryOf(stored.job());
     if (recorded.cancels(stored)) {
       context.stores().use();
-      var unused = store.add(recorded);
+      var _ = store.add(recorded);
     } else {
       context.journal().cancellations().record(stored);
       if (roundOf(stored.job()) > recorded.round()) {
@@ -435,7 +435,7 @@ public final class JournalReconciler implements AutoCloseable {
   private void addToStore(JobStore store, JournalEntry entry) {
     context.stores().use();
     try {
-      var unused = replicator.add(store, entry, context.journal());
+      var _ = replicator.add(store, entry, context.journal());
     } catch (JobException | IOException e) {
       log.debug("jobs: {}", e.getMessage());
     }

@@ -108,7 +108,7 @@ final class MajorityReplicator {
       }
       try {
         Future<String> done = calls.take();
-        var unused = done.get();
+        var _ = done.get();
         missing--;
       } catch (ExecutionException e) {
         Throwable cause = e.getCause();

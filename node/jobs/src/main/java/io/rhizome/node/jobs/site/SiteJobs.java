@@ -135,7 +135,7 @@ public final class SiteJobs implements Jobs {
   public Upload upload(JobSpec spec, int firstItem) throws JobException {
     requireResidency(spec);
     // The peers report their clocks only while the store is open.
-    var unused = context.openStore();
+    var _ = context.openStore();
     if (spec.placement().finishBy().isPresent() && !context.clock().isSet()) {
       // Once the clock is set, the job would count as late, and would use the dearest sites too.
       throw new JobException(
@@ -160,7 +160,7 @@ public final class SiteJobs implements Jobs {
   @Override
   public Instant now() {
     try {
-      var unused = context.openStore();
+      var _ = context.openStore();
     } catch (JobException e) {
       // The clocks of the peers that have reported are enough.
     }
@@ -212,7 +212,7 @@ public final class SiteJobs implements Jobs {
   private Job ensureStored(JobStore store, JobId id) throws JobException {
     Job job = require(store, id).job();
     if (store.job(id).isEmpty()) {
-      var unused = acceptor.acceptAgain(job);
+      var _ = acceptor.acceptAgain(job);
     }
     return job;
   }
@@ -399,7 +399,7 @@ public final class SiteJobs implements Jobs {
       Slice slice = job.slice(number++);
       if (state.phase() == SliceState.Phase.DONE && state.failed() > 0) {
         store.dropFailed(slice);
-        var unused = store.change(slice, SliceChange.retry(state));
+        var _ = store.change(slice, SliceChange.retry(state));
       }
     }
     setCancelled(store, job, false);

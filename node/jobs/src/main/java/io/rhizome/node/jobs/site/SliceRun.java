@@ -162,7 +162,7 @@ final class SliceRun {
       store.storeResults(slice, all);
     }
     if (!isDone()) {
-      var unused = release();
+      var _ = release();
       return Optional.of(retryReason);
     }
     int failed = (int) all.stream().filter(ItemResult::failed).count();
@@ -287,7 +287,7 @@ final class SliceRun {
     }
     inFlight++;
     int bytes = request.length;
-    var unused =
+    var _ =
         runner
             .run(entry.job(), request, tries)
             .whenComplete(

@@ -169,7 +169,7 @@ class InferenceItemRunnerTest {
   }
 
   private Request request(String region) {
-    var unused = items.run(job("digits", region), new byte[0], 0);
+    var _ = items.run(job("digits", region), new byte[0], 0);
     return routing.asked.get(routing.asked.size() - 1);
   }
 

@@ -184,7 +184,7 @@ class SiteJobServiceTest {
     occupy(siteThreads);
     await()
         .untilAsserted(() -> {
-          var unused = peers.poll(nodes.id(1));
+          var _ = peers.poll(nodes.id(1));
           assertThat(peers.reached()).containsExactly(other);
         });
   }

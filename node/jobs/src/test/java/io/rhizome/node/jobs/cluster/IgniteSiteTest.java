@@ -200,7 +200,7 @@ final class IgniteSiteTest extends IgniteSiteFixture {
   @Test
   void aMinorityOfThreeWritesNothing() throws Exception {
     TestSite site = site(Duration.ofHours(1));
-    var unused = startThreeNodes(site);
+    var _ = startThreeNodes(site);
     site.stop("a");
     site.stop("b");
     JobStore left = site.store("c");

@@ -100,7 +100,7 @@ final class ResultMigrationTest {
     to.add(FIRST);
     to.cancel(FIRST, true);
     to.cancel(FIRST, false);
-    var unused = carry();
+    var _ = carry();
     assertThat(to.jobs()).containsExactly(new JobStore.Entry(FIRST, false, 1));
   }
 

@@ -43,7 +43,7 @@ final class StoreFilesTest {
     StoreFiles files = new StoreFiles(directory);
     for (int i = 1; i <= 5; i++) {
       Files.createDirectory(files.ignite());
-      var unused = files.setAside(10L * i, i % 2 == 0);
+      var _ = files.setAside(10L * i, i % 2 == 0);
       Files.createDirectory(files.ignite());
       assertThat(files.setAside(10L * i + 1, true)).exists();
     }

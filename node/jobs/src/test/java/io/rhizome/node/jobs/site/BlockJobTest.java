@@ -150,7 +150,7 @@ final class BlockJobTest {
           answers.addAndGet(outcome instanceof Answered ? 1 : 0);
           return outcome;
         };
-    var unused = one.jobs.retry(SPEC.id());
+    var _ = one.jobs.retry(SPEC.id());
     assertThat(runToItsEnd().failed()).isEqualTo(bad);
     assertThat(answers).hasValue(0);
     assertEachItemHasItsOwnResult();

@@ -56,7 +56,7 @@ final class ClaimQueueTest {
 
   private Job job(String name, int priority, int items) throws IOException, JobException {
     Job job = here(name, priority, items);
-    var unused = store.add(job);
+    var _ = store.add(job);
     return job;
   }
 
@@ -240,7 +240,7 @@ final class ClaimQueueTest {
   @Test
   void reclaimsFinishedSlicesThatARestartedStoreLost() throws Exception {
     Job job = job("a", 0, 1);
-    var unused = finished(0);
+    var _ = finished(0);
     assertThat(next()).isEmpty();
 
     store.beginAnew();
@@ -249,7 +249,7 @@ final class ClaimQueueTest {
 
   @Test
   void aSlowReadOfALargeJobServesManyClaims() throws Exception {
-    var unused = job("a", 0, LARGE);
+    var _ = job("a", 0, LARGE);
     for (int number = 0; number < 10; number++) {
       assertThat(finished(0).slice().number()).isEqualTo(number);
       nanos += TimeUnit.SECONDS.toNanos(2);

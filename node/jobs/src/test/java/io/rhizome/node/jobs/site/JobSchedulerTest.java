@@ -292,7 +292,7 @@ class JobSchedulerTest {
     assertThat(decide().due()).containsOnlyKeys("home");
 
     while (second < 700) {
-      var unused = decide();
+      var _ = decide();
       second++;
     }
     assertThat(decide().due()).containsOnlyKeys("cloud");

@@ -142,7 +142,7 @@ final class OffloaderTest {
     @Override
     public void giveUp(String site, JobId job) throws IOException {
       try {
-        var unused = jobs().cancel(job);
+        var _ = jobs().cancel(job);
       } catch (JobException e) {
         throw new IOException(e);
       }
@@ -238,7 +238,7 @@ final class OffloaderTest {
 
   @Test
   void aCostJobRunsAtTheCheapSiteAndIsBilledWhatThatSiteMeasured() throws Exception {
-    var unused = declarePrices();
+    var _ = declarePrices();
     submit(cheapest(Optional.of(north.jobs.now().plusSeconds(600))));
     assertThat(offloader.whyNot(status().job())).contains("the sites are being compared");
 
@@ -284,7 +284,7 @@ final class OffloaderTest {
 
   @Test
   void aJobIsListedAsLateUntilItIsCancelled() throws Exception {
-    var unused = declarePrices();
+    var _ = declarePrices();
     others.refuses = true;
     north.conditions = job -> Optional.of("the test holds it");
     submit(cheapest(Optional.of(north.jobs.now().plusSeconds(1))));
@@ -318,7 +318,7 @@ final class OffloaderTest {
 
   @Test
   void aDryRunEstimatesEachSiteAndStoresNothing() throws Exception {
-    var unused = declarePrices();
+    var _ = declarePrices();
     try (Jobs.Upload upload = north.jobs.dryRun(cheapest(Optional.empty()))) {
       for (int i = 0; i < ITEMS; i++) {
         upload.add(new byte[6]);
@@ -353,7 +353,7 @@ final class OffloaderTest {
       for (byte[] item : items) {
         upload.add(item);
       }
-      var unused = upload.accept();
+      var _ = upload.accept();
     }
     north.awaitStored(spec.id());
   }
@@ -495,7 +495,7 @@ final class OffloaderTest {
     List<JobStatus> all = north.jobs.list();
     for (JobStatus status : all) {
       if (status.state() == State.DONE && status.failed() > 0) {
-        var unused = north.jobs.retry(status.job().id());
+        var _ = north.jobs.retry(status.job().id());
       }
     }
     return all.stream().allMatch(status -> status.state() == State.DONE && status.failed() == 0);
@@ -568,7 +568,7 @@ final class OffloaderTest {
     Job part = part();
     SliceState first = southStore.slices(part).get(0);
     SliceState mine = southStore.change(part.slice(0), SliceChange.claim("s", first)).orElseThrow();
-    var unused = southStore.change(part.slice(0), SliceChange.finish(mine, 0));
+    var _ = southStore.change(part.slice(0), SliceChange.finish(mine, 0));
     offloader.once();
     assertThat(beat()).isEqualTo(begun + 1);
   }
@@ -606,7 +606,7 @@ final class OffloaderTest {
   void cancellingAJobCancelsItsRemotePart() throws Exception {
     submit();
     offloader.once();
-    var unused = north.jobs.cancel(SPEC.id());
+    var _ = north.jobs.cancel(SPEC.id());
     offloader.once();
     assertThat(southStore.jobs().get(0).cancelled()).isTrue();
     assertThat(northStore.slices(status().job())).noneMatch(Offload::isOffloaded);
@@ -621,7 +621,7 @@ final class OffloaderTest {
       for (int i = 0; i < 800; i++) {
         upload.add(text("1"));
       }
-      var unused = upload.accept();
+      var _ = upload.accept();
     }
     north.awaitStored(SPEC.id());
     offloader.once();
@@ -689,7 +689,7 @@ final class OffloaderTest {
     submit();
     offloader.once();
     JobId part = part().id();
-    var unused = south.jobs.cancel(part);
+    var _ = south.jobs.cancel(part);
     assertThatThrownBy(() -> south.jobs.retry(part))
         .isInstanceOf(JobException.class)
         .hasMessageContaining("site north, which no longer needs it");
@@ -708,7 +708,7 @@ final class OffloaderTest {
     Job job = status().job();
     List<SliceState> slices = northStore.slices(job);
     for (int i = 0; i < slices.size(); i++) {
-      var unused = northStore.change(job.slice(i), SliceChange.claim("n", slices.get(i)));
+      var _ = northStore.change(job.slice(i), SliceChange.claim("n", slices.get(i)));
     }
     offloader.once();
     others.cut = false;

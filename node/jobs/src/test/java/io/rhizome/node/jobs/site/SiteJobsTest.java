@@ -114,8 +114,7 @@ final class SiteJobsTest {
     for (int i = 0; i < jobs; i++) {
       // The jobs have more slices than one batch holds.
       JobId id = new JobId("night-" + i);
-      var unused =
-          submit(one, new JobSpec(id, "lab", "digits", 0, 0, Duration.ofHours(1)), 10_000 + i);
+      var _ = submit(one, new JobSpec(id, "lab", "digits", 0, 0, Duration.ofHours(1)), 10_000 + i);
     }
     one.runner.start();
     List<JobStatus> listed =
@@ -250,7 +249,7 @@ final class SiteJobsTest {
             store,
             item -> {
               // Close the window before any item finishes, so that no further slice is claimed.
-              var unused = now.compareAndSet(night, night.plus(Duration.ofHours(12)));
+              var _ = now.compareAndSet(night, night.plus(Duration.ofHours(12)));
               return new Answered(item);
             });
     one.conditions = new PlacementConditions("a", now::get, () -> true);

@@ -136,7 +136,7 @@ final class SliceRecoveryTest {
               return method.invoke(store, arguments);
             });
     try {
-      var unused =
+      var _ =
           new SliceRun(
                   node.context,
                   this::run,

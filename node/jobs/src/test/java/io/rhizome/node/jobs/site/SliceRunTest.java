@@ -110,7 +110,7 @@ final class SliceRunTest {
     assertThat(successes(one, 100)).map(ItemResult::value).containsOnly(vectorsOf(first));
 
     settled.set(Integer.parseInt(first));
-    var unused = one.jobs.retry(SPEC.id());
+    var _ = one.jobs.retry(SPEC.id());
     await().until(() -> successes(one, 100).size() == 100);
   }
 

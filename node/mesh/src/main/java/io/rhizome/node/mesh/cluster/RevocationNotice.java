@@ -87,7 +87,7 @@ public final class RevocationNotice {
 
   /** Runs an action on these threads once there is a report, with the report's text. */
   public void whenReported(Consumer<String> action, Executor threads) {
-    var unused =
+    var _ =
         report
             .thenAcceptAsync(first -> action.accept(first.text()), threads)
             .exceptionally(failure -> {

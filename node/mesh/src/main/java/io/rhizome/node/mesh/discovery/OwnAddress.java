@@ -95,7 +95,7 @@ public final class OwnAddress implements AutoCloseable {
       file.writeEventually(configured);
     }
     pinned = literal;
-    var unused = checkPinned();
+    var _ = checkPinned();
   }
 
   /** Returns whether the configured address was lost or regained since the last call. */

@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -70,7 +71,7 @@ public final class SystemInterfaces implements Interfaces {
     } catch (SocketException e) {
       return List.of();
     }
-    return addresses;
+    return Collections.unmodifiableList(addresses);
   }
 
   @Override

@@ -11,7 +11,7 @@ public final class UnaryResponses {
 
   /** Sends the response, or the gRPC status that it failed with. */
   public static <T> void send(CompletableFuture<T> response, StreamObserver<T> observer) {
-    var unused =
+    var _ =
         response.whenComplete((value, error) -> {
           if (error == null) {
             observer.onNext(value);

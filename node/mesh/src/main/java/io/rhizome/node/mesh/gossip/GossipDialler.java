@@ -132,7 +132,7 @@ final class GossipDialler {
 
     private void schedule(Runnable task, long seconds) {
       try {
-        var unused = loop.schedule(task, seconds, TimeUnit.SECONDS);
+        var _ = loop.schedule(task, seconds, TimeUnit.SECONDS);
       } catch (RejectedExecutionException e) {
         // The event loops have shut down.
         channel.shutdownNow();

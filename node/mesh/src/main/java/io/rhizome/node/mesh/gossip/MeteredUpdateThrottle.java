@@ -40,7 +40,7 @@ public final class MeteredUpdateThrottle {
       Duration heartbeat,
       Supplier<CompletableFuture<?>> exchange) {
     if (!links.to(peer).isMetered()) {
-      var unused = exchange.get();
+      var _ = exchange.get();
       return;
     }
     long now = nanoTime.getAsLong();
@@ -50,7 +50,7 @@ public final class MeteredUpdateThrottle {
     if (last == null || !last.state().equals(state)) {
       Sent next = new Sent(state, now + heartbeat.toNanos());
       sent.put(key, next);
-      var unused =
+      var _ =
           exchange
               .get()
               .whenComplete((done, error) -> {

@@ -128,7 +128,7 @@ public final class ConnectionLimit {
   private static void closeAfter(Duration delay, Channel connection, EventExecutor timer) {
     Runnable close =
         () -> {
-          var unused = connection.close();
+          var _ = connection.close();
         };
     connection.attr(END).set(timer.schedule(close, delay.toNanos(), TimeUnit.NANOSECONDS));
   }
@@ -218,7 +218,7 @@ public final class ConnectionLimit {
       runOn(
           connection,
           () -> {
-            var unused =
+            var _ =
                 connection
                     .eventLoop()
                     .schedule(() -> runOn(port.channel(), end), 0, TimeUnit.NANOSECONDS);

@@ -25,7 +25,7 @@ public final class HeldReads extends ChannelInboundHandlerAdapter {
     // The socket's own buffer takes the rest.
     context.channel().config().setAutoRead(false);
     if (heldBytes > MAX_BYTES) {
-      var unused = context.close();
+      var _ = context.close();
     }
   }
 

@@ -77,9 +77,9 @@ public final class ProgressLimit extends ChannelInboundHandlerAdapter {
       context.pipeline().remove(this);
     } else if (spentMillis >= MAX_TIME.toMillis()) {
       // Bypasses gRPC's handler, which delays a close for as long as the peer keeps a call open.
-      var unused = context.close();
+      var _ = context.close();
     } else if (leftMillis <= 0) {
-      var unused = context.channel().close();
+      var _ = context.channel().close();
     }
   }
 }

@@ -126,7 +126,7 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
         paced ? null : context.pipeline().context(Http2ConnectionHandler.class);
     if (added != null) {
       paced = true;
-      var unused = PacedFlowController.of(added);
+      var _ = PacedFlowController.of(added);
     }
   }
 
@@ -229,7 +229,7 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
         liftHandshakeLimit(context);
       }
     }
-    var unused = context.write(message, promise);
+    var _ = context.write(message, promise);
   }
 
   /** Netty starts its limit of ten seconds after the first write. Liveness takes its place. */
@@ -271,7 +271,7 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
       case CLOSE -> {
         watch.onTrouble();
         context.fireExceptionCaught(new SilenceException());
-        var unused = context.close();
+        var _ = context.close();
       }
     }
     adjustTimer(context);

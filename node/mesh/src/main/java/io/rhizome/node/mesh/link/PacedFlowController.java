@@ -98,7 +98,7 @@ final class PacedFlowController implements Http2RemoteFlowController {
 
   private void sendSettings(Purpose purpose) {
     unacknowledged.add(purpose);
-    var unused = handler.encoder().writeSettings(http, new Http2Settings(), http.newPromise());
+    var _ = handler.encoder().writeSettings(http, new Http2Settings(), http.newPromise());
   }
 
   private long nanos() {

@@ -289,7 +289,7 @@ public final class FarMembers {
       }
     }
     if (due) {
-      var unused =
+      var _ =
           source
               .ask(question)
               .whenComplete((members, failure) -> {
@@ -392,7 +392,7 @@ public final class FarMembers {
   /** The later answer holds, and keeps the models that only the earlier one was about. */
   private static Member combine(Member earlier, Member later) {
     SortedSet<Residency> models =
-        new TreeSet<>(Comparator.comparing(Residency::model).thenComparing(Residency::version));
+        new TreeSet<>(Comparator.comparing(Residency::model).thenComparingLong(Residency::version));
     models.addAll(later.state().models());
     models.addAll(earlier.state().models());
     NodeState state = later.state();

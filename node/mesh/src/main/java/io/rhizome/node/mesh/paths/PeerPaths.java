@@ -6,6 +6,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -100,7 +101,7 @@ public final class PeerPaths {
     if (hops.isEmpty() || (fastest == null && sharesNetwork(self, peer))) {
       hops.add(0, peer.id());
     }
-    return hops;
+    return Collections.unmodifiableList(hops);
   }
 
   public static boolean canRelay(Member member) {

@@ -69,7 +69,7 @@ final class SightingInquiry {
       return;
     }
     schedule.onAttempt(nowNanos);
-    var unused =
+    var _ =
         call.apply(peer.get(), request(absent))
             .thenAccept(this::adopt)
             .exceptionally(failure -> {

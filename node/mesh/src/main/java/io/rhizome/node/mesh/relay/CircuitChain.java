@@ -100,7 +100,7 @@ final class CircuitChain {
     if (!dials) {
       request.setCallerTicket(part.next().secret());
     }
-    var unused =
+    var _ =
         channels
             .calls(Lane.CONTROL)
             .call(

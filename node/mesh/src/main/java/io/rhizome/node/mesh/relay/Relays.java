@@ -147,7 +147,7 @@ public final class Relays implements AutoCloseable {
     if (!collecting.add(peer)) {
       return;
     }
-    var unused =
+    var _ =
         channels
             .calls(Lane.CONTROL)
             .call(
@@ -301,7 +301,7 @@ public final class Relays implements AutoCloseable {
 
   /** A peer behind a broken link would fail to dial back, and this node would assume a NAT. */
   private void askToDialBack(NodeId peer, Endpoint address) {
-    var unused =
+    var _ =
         channels
             .calls(Lane.CONTROL)
             .call(

@@ -40,7 +40,7 @@ final class CircuitEnd extends ChannelDuplexHandler {
 
   /** Joins two ends as soon as both have their connections. */
   static void join(CircuitEnd one, CircuitEnd two) {
-    var unused =
+    var _ =
         one.attached.thenAcceptBoth(
             two.attached,
             (first, second) -> {
@@ -59,16 +59,16 @@ final class CircuitEnd extends ChannelDuplexHandler {
 
   /** Closes the connection, now or when it arrives. Thread-safe. */
   void abort() {
-    var unused = attached.thenAccept(CircuitEnd::closeNow);
+    var _ = attached.thenAccept(CircuitEnd::closeNow);
   }
 
   private static void closeNow(ChannelHandlerContext context) {
-    var unused = context.close();
+    var _ = context.close();
   }
 
   /** Closes the connection after it has sent what it holds. Thread-safe. */
   void finish() {
-    var unused =
+    var _ =
         attached.thenAccept(context ->
             context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(sent -> closeNow(context)));
   }
@@ -88,7 +88,7 @@ final class CircuitEnd extends ChannelDuplexHandler {
   private void copyTo(ChannelHandlerContext context, ChannelHandlerContext target) {
     other = target;
     for (Object bytes : early) {
-      var unused = target.writeAndFlush(bytes);
+      var _ = target.writeAndFlush(bytes);
     }
     early.clear();
     readIfWritable(context, target);
@@ -100,7 +100,7 @@ final class CircuitEnd extends ChannelDuplexHandler {
     if (other == null) {
       early.add(bytes);
     } else {
-      var unused = other.writeAndFlush(bytes);
+      var _ = other.writeAndFlush(bytes);
       ((CircuitEnd) other.handler()).used = true;
       readIfWritable(context, other);
     }
@@ -129,7 +129,7 @@ final class CircuitEnd extends ChannelDuplexHandler {
   @Override
   public void close(ChannelHandlerContext context, ChannelPromise promise) {
     used = false;
-    var unused =
+    var _ =
         context
             .executor()
             .schedule(

@@ -134,7 +134,7 @@ public final class Circuits {
               public void channelActive(ChannelHandlerContext context) {
                 CircuitEnd end = claim(own);
                 if (end == null) {
-                  var unused = context.close();
+                  var _ = context.close();
                 } else {
                   context.pipeline().addLast(end).remove(this);
                 }
@@ -180,8 +180,7 @@ public final class Circuits {
           .asException();
     }
     Duration limit = links.to(target).allow(links.to(caller).allow(CONNECT_TIME));
-    var unused =
-        loops.current().schedule(() -> expire(circuit), limit.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = loops.current().schedule(() -> expire(circuit), limit.toNanos(), TimeUnit.NANOSECONDS);
     return circuit;
   }
 

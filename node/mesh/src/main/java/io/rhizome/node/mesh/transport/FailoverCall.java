@@ -108,7 +108,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
     if (confirmed == null) {
       startOn(first, listener, headers);
     } else {
-      var unused =
+      var _ =
           confirmed.thenAccept(open -> {
             if (cancelled) {
               // The history would send the whole request before it cancels it.
@@ -315,7 +315,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
     public void onClose(Status status, Metadata trailers) {
       boolean broken = !closedByPeer && BROKEN.contains(status.getCode());
       if (closedByPeer) {
-        var unused = noteAnswer();
+        var _ = noteAnswer();
       } else if (!broken) {
         giveUp();
       }

@@ -89,7 +89,7 @@ final class LinkMeter extends ChannelDuplexHandler {
       link.sentBytes().add(bytes.readableBytes());
       countIfPing(bytes);
     }
-    var unused = context.write(message, promise);
+    var _ = context.write(message, promise);
   }
 
   private void countIfPing(ByteBuf bytes) {

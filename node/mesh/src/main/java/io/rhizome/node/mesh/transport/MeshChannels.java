@@ -232,7 +232,7 @@ public final class MeshChannels implements AutoCloseable {
     List<Endpoint> addresses = MemberAddresses.mesh(member.state());
     AtomicInteger left = new AtomicInteger(addresses.size());
     CompletableFuture<Boolean> any = new CompletableFuture<>();
-    var unused = any.thenAccept(reached);
+    var _ = any.thenAccept(reached);
     for (Endpoint address : addresses) {
       driver.dialBack(
           member,

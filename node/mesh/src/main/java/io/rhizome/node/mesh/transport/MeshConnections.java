@@ -210,7 +210,7 @@ final class MeshConnections {
     Channel channel = connection.channel;
     HeldReads held = new HeldReads();
     channel.pipeline().addFirst(held);
-    var unused =
+    var _ =
         found.whenCompleteAsync(
             (done, failure) -> {
               if (channel.isActive()) {
@@ -237,7 +237,7 @@ final class MeshConnections {
     int count = unenrolled.incrementAndGet();
     channel.closeFuture().addListener(closed -> unenrolled.decrementAndGet());
     if (count > MAX_UNENROLLED) {
-      var unused = channel.close();
+      var _ = channel.close();
       return;
     }
     channel.pipeline().addFirst(new ProgressLimit(SILENCE, any -> enrolled.isNode(peer)));
@@ -250,7 +250,7 @@ final class MeshConnections {
     }
     Channel channel = connection.channel;
     // gRPC delays this close for as long as the peer keeps a call open, so a running join survives.
-    var unused = channel.close();
+    var _ = channel.close();
     if (connection.wasEnrolled) {
       var unusedTimer =
           channel

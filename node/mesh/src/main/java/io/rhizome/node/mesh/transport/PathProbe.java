@@ -45,7 +45,7 @@ public final class PathProbe {
                 RelayServiceGrpc.getOpenCircuitMethod(),
                 OpenCircuitRequest.getDefaultInstance(),
                 options);
-    var unused =
+    var _ =
         call.whenComplete((answer, failure) -> {
           Status status = failure == null ? Status.OK : Status.fromThrowable(failure);
           result.accept(

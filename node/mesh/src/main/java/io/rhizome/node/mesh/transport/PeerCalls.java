@@ -93,7 +93,7 @@ public final class PeerCalls {
     Context.ROOT.run(() -> {
       ClientCall<Q, R> call = channel.newCall(method, restricted);
       ClientCalls.asyncUnaryCall(call, request, new Completing<>(response));
-      var unused =
+      var _ =
           response.whenComplete((value, error) -> {
             if (response.isCancelled()) {
               call.cancel("cancelled by the caller", null);
@@ -110,7 +110,7 @@ public final class PeerCalls {
   public static <R, T> CompletableFuture<T> convert(
       CompletableFuture<R> call, Decoder<R, T> decoder, UnaryOperator<Throwable> failure) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    var unused =
+    var _ =
         call.whenComplete((response, error) -> {
           if (error != null) {
             result.completeExceptionally(failure.apply(error));

@@ -407,7 +407,7 @@ final class PeerConnection implements PathWatch {
 
   private void schedule(Runnable task, long delayNanos) {
     try {
-      var unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+      var _ = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
       channel.shutdownNow(); // The event loops have shut down.
     }

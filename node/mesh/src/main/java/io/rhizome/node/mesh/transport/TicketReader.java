@@ -38,7 +38,7 @@ final class TicketReader extends ByteToMessageDecoder {
     CircuitEnd end = isTicket ? claim.apply(new RelayTicket(secret)) : null;
     if (end == null) {
       in.skipBytes(in.readableBytes());
-      var unused = context.close();
+      var _ = context.close();
       return;
     }
     while (!(pipeline.last() instanceof TicketReader)) {

@@ -36,7 +36,7 @@ final class TicketWriter extends ChannelDuplexHandler {
   @Override
   public void connect(
       ChannelHandlerContext context, SocketAddress to, SocketAddress from, ChannelPromise promise) {
-    var unused =
+    var _ =
         tickets
             .get()
             .whenCompleteAsync(
@@ -60,7 +60,7 @@ final class TicketWriter extends ChannelDuplexHandler {
   @Override
   public void channelActive(ChannelHandlerContext context) {
     if (ticket != null) {
-      var unused = context.writeAndFlush(ticket.preamble());
+      var _ = context.writeAndFlush(ticket.preamble());
     }
     context.fireChannelActive();
   }

@@ -45,7 +45,7 @@ class RevocationNoticeTest {
   @Test
   void aReportOutlastsARestartButNotANewKey() throws IOException {
     assertThat(start(1).isReported()).isFalse();
-    var unused = reported();
+    var _ = reported();
 
     List<String> heard = new ArrayList<>();
     start(1).whenReported(heard::add, Runnable::run);
@@ -55,7 +55,7 @@ class RevocationNoticeTest {
 
   @Test
   void aReportOutlastsTheDamageOfBothItsCopies() throws IOException {
-    var unused = reported();
+    var _ = reported();
     try (Stream<Path> files = Files.list(data)) {
       for (Path file : files.toList()) {
         Files.write(file, new byte[40]);

@@ -52,14 +52,14 @@ final class PacedFlowControllerTest {
             return data.readableBytes();
           }
 
-          /** Enlarges the receive window as gRPC does. */
+          // Enlarges the receive window as gRPC does.
           @Override
           public void onPingAckRead(ChannelHandlerContext context, long data)
               throws Http2Exception {
             Http2ConnectionHandler handler = (Http2ConnectionHandler) context.handler();
             handler.decoder().flowController().initialWindowSize(LARGE_BYTES);
             Http2Settings settings = new Http2Settings().initialWindowSize(LARGE_BYTES);
-            var unused =
+            var _ =
                 handler
                     .encoder()
                     .frameWriter()
@@ -72,7 +72,7 @@ final class PacedFlowControllerTest {
 
   private void send(int stream, int bytes) {
     Http2ConnectionEncoder encoder = ((Http2ConnectionHandler) http.handler()).encoder();
-    var unused =
+    var _ =
         encoder.writeHeaders(http, stream, new DefaultHttp2Headers(), 0, false, http.newPromise());
     ByteBuf data = Unpooled.wrappedBuffer(new byte[bytes]);
     var unusedToo = encoder.writeData(http, stream, data, 0, true, http.newPromise());
@@ -121,7 +121,7 @@ final class PacedFlowControllerTest {
   @Test
   void theAnswerToTheSettingsOfGrpcIsNotTakenForARoundTrip() {
     Http2ConnectionEncoder encoder = ((Http2ConnectionHandler) http.handler()).encoder();
-    var unused = encoder.writePing(http, false, 1, http.newPromise());
+    var _ = encoder.writePing(http, false, 1, http.newPromise());
     runRoundTrips(1);
     carry(client, server);
     send(1, LARGE_BYTES);

@@ -134,7 +134,7 @@ final class FarMembersTest implements FarMembers.Directory {
 
   @Test
   void forgetsAHolderTenMinutesAfterTheLastRequestUnlessItsAnswerStillRuns() {
-    var unused = far.findModel("rare", 0);
+    var _ = far.findModel("rare", 0);
     answer("rare");
     now += 600 * SECOND;
     inUse = true;
@@ -148,7 +148,7 @@ final class FarMembersTest implements FarMembers.Directory {
   @Test
   void asksEverMoreRarelyForAModelThatNobodyHas() {
     for (; now < 600 * SECOND; now += SECOND) {
-      var unused = far.findModel("typo", 0);
+      var _ = far.findModel("typo", 0);
       asked.get(asked.size() - 1).complete(List.of());
     }
     assertThat(asked).hasSizeBetween(10, 15);
@@ -172,7 +172,7 @@ final class FarMembersTest implements FarMembers.Directory {
 
   @Test
   void listsAllNodesForAMinuteAfterAnOperatorAsked() {
-    var unused = far.findAll();
+    var _ = far.findAll();
     answer("rare");
     assertThat(far.isUnlisted(FAR)).isFalse();
     now += 60 * SECOND;

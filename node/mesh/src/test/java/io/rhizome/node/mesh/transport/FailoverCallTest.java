@@ -71,8 +71,14 @@ final class FailoverCallTest {
 
   @Test
   void aRepeatableCallMovesIfItsPathBreaksBetweenTheAnswerAndTheTrailers() {
-    HealthCheckResponse cutOff = HealthCheckResponse.newBuilder().setStatusValue(2).build();
-    HealthCheckResponse whole = HealthCheckResponse.newBuilder().setStatusValue(1).build();
+    HealthCheckResponse cutOff =
+        HealthCheckResponse.newBuilder()
+            .setStatus(HealthCheckResponse.ServingStatus.NOT_SERVING)
+            .build();
+    HealthCheckResponse whole =
+        HealthCheckResponse.newBuilder()
+            .setStatus(HealthCheckResponse.ServingStatus.SERVING)
+            .build();
 
     Future<HealthCheckResponse> answer =
         ClientCalls.futureUnaryCall(
@@ -88,7 +94,10 @@ final class FailoverCallTest {
 
   @Test
   void aRepeatableStreamMovesOnlyBeforeItsFirstMessage() {
-    HealthCheckResponse first = HealthCheckResponse.newBuilder().setStatusValue(1).build();
+    HealthCheckResponse first =
+        HealthCheckResponse.newBuilder()
+            .setStatus(HealthCheckResponse.ServingStatus.SERVING)
+            .build();
 
     Iterator<HealthCheckResponse> answers =
         ClientCalls.blockingServerStreamingCall(

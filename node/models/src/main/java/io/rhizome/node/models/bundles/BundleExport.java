@@ -318,7 +318,7 @@ final class BundleExport {
             "platform: policy names no release for '%.64s', only for %s"
                 .formatted(platform, String.join(", ", releases.keySet())));
       }
-      Item unused = add(await(models.releases().fetch(Digest.parse(id))), nodes);
+      var _ = add(await(models.releases().fetch(Digest.parse(id))), nodes);
     }
     if (!documents.isUpgradeComplete() && !hasNothingToSwitch(await(upgrade.get()))) {
       warnings.add(

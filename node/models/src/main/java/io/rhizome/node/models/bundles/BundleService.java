@@ -157,7 +157,7 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
       }
       if (running == null) {
         BundleReader reader = new BundleReader(piece);
-        byte[] unused = opener.authenticate(reader.head());
+        var _ = opener.authenticate(reader.head());
         if (!importing.tryAcquire()) {
           throw busy("this node is taking in another bundle");
         }

@@ -269,8 +269,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
       }
     } finally {
       // These come second, because policy may have enrolled their signers.
-      int unused =
-          revocations.merge(newRevocations(bundle).stream().map(PolicyCodec::encode).toList());
+      int _ = revocations.merge(newRevocations(bundle).stream().map(PolicyCodec::encode).toList());
       wake();
     }
   }

@@ -273,7 +273,7 @@ public final class DecisionExchange {
 
   /** Answers a peer's call. */
   public ExchangeDecisionsResponse answer(NodeId caller, ExchangeDecisionsRequest request) {
-    var unused = merge(caller, request.getEntriesList());
+    var _ = merge(caller, request.getEntriesList());
     DecisionComparison comparison = request.getComparison();
     List<Decision> own =
         request.hasComparison() ? shared(caller, Set.copyOf(comparison.getNamesList())) : List.of();

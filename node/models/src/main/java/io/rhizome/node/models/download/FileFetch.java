@@ -136,7 +136,8 @@ public final class FileFetch {
 
   /** True if a chunk is here and verified, and the peer may get it. */
   public boolean offers(NodeId peer, Chunk chunk) {
-    int at = Collections.binarySearch(index.chunks(), chunk, Comparator.comparing(Chunk::offset));
+    int at =
+        Collections.binarySearch(index.chunks(), chunk, Comparator.comparingLong(Chunk::offset));
     return at >= 0
         && index.chunks().get(at).equals(chunk)
         && reused.shownTo(peer, holdings).have().get(at);
@@ -207,7 +208,7 @@ public final class FileFetch {
   /** Cancels a call. After a success, it gets time to tell its peer that all chunks are here. */
   private void abandon(CompletableFuture<?> call) {
     if (end instanceof DownloadStep.Complete) {
-      var unused = runtime.orTimeout(call, UNAWAITED_CALL_LIMIT);
+      var _ = runtime.orTimeout(call, UNAWAITED_CALL_LIMIT);
     } else {
       call.cancel(true);
     }
@@ -227,18 +228,14 @@ public final class FileFetch {
     // Peers may ask for a chunk as soon as they are told of it.
     holdings = download.holdings();
     for (DownloadStep step : steps) {
-      if (step instanceof Ask ask) {
-        ask(ask);
-      } else if (step instanceof Tell tell) {
-        tell(tell);
-      } else if (step instanceof DownloadStep.Cancel cancel) {
-        cancel(cancel.call());
-      } else if (step instanceof DownloadStep.Verify verify) {
-        verifier.verify(verify.chunk());
-      } else if (step instanceof DownloadStep.Banned banned) {
-        warn(banned.chunk(), banned.peer(), "digest mismatch; excluding the node");
-      } else {
-        end = step;
+      switch (step) {
+        case Ask ask -> ask(ask);
+        case Tell tell -> tell(tell);
+        case DownloadStep.Cancel cancel -> cancel(cancel.call());
+        case DownloadStep.Verify verify -> verifier.verify(verify.chunk());
+        case DownloadStep.Banned banned ->
+            warn(banned.chunk(), banned.peer(), "digest mismatch; excluding the node");
+        default -> end = step;
       }
     }
   }
@@ -268,7 +265,7 @@ public final class FileFetch {
   /** Makes a peer verify its copy of a chunk. If that is damaged, the peer repairs its file. */
   private void askToVerify(NodeId peer, int chunk) {
     ChunkRange firstByte = new ChunkRange(file.digest(), index.chunks().get(chunk), -1, 0, 1, true);
-    var unused =
+    var _ =
         runtime.orTimeout(around.peers().range(peer, firstByte, () -> {}), UNAWAITED_CALL_LIMIT);
   }
 
@@ -280,7 +277,7 @@ public final class FileFetch {
   /** Applies the result of a call on this fetch's thread, unless the call is cancelled by then. */
   private <T> void follow(Call step, CompletableFuture<T> call, Function<T, Event> onResult) {
     calls.put(step.number(), call);
-    var unused =
+    var _ =
         call.whenComplete((result, failure) -> {
           Event event = failure == null ? onResult.apply(result) : now -> fail(now, step, failure);
           events.add(now -> calls.remove(step.number()) == null ? List.of() : event.apply(now));

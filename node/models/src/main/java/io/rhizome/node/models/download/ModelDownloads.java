@@ -105,7 +105,7 @@ public final class ModelDownloads implements AutoCloseable {
       download.run();
       return result;
     }
-    var unused =
+    var _ =
         operations
             .submit(what, () -> last.run(requireStored(stored)))
             .whenComplete((value, failure) -> {
@@ -157,7 +157,7 @@ public final class ModelDownloads implements AutoCloseable {
     pending.add(operation);
     CompletableFuture<SignedManifest> fetched =
         threads.submitInterruptible(what, () -> fetch(operation, progress));
-    var unused =
+    var _ =
         operation.result.whenComplete((value, failure) -> {
           pending.remove(operation);
           fetched.cancel(true);
@@ -184,7 +184,7 @@ public final class ModelDownloads implements AutoCloseable {
       room.await(manifest, promisedBytes(manifest) - resumable);
       running.add(manifest);
     }
-    var unused = operation.result.whenComplete((value, failure) -> running.remove(manifest));
+    var _ = operation.result.whenComplete((value, failure) -> running.remove(manifest));
     try (LoadTracker.Step step = tracker.begin(manifest, progress)) {
       fetcher.files(manifest, step);
     }

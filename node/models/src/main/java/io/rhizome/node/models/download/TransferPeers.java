@@ -163,7 +163,7 @@ public final class TransferPeers {
     Optional<Member> peer = member(node);
     Optional<String> denialReason = rules.denialReason(peer.orElse(null), model);
     if (peer.isEmpty() && denialReason.isPresent()) {
-      var unused = far.findNode(node);
+      var _ = far.findNode(node);
       throw new ModelException(
           ModelException.Code.UNAVAILABLE, "node " + node.shortName() + " is not known here yet");
     }

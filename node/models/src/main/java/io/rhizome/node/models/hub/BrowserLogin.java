@@ -60,7 +60,7 @@ record BrowserLogin(Path tokenFile, String clientId, TokenEndpoint hub, Consumer
       return token;
     }
     try (FileChannel lock = FileChannel.open(sibling("stored_tokens.lock"), CREATE, WRITE)) {
-      var unused = lock.lock();
+      var _ = lock.lock();
       // Another pull may have renewed the token meanwhile.
       return active().equals(token) ? renew(due.get(), now) : active();
     } catch (IOException e) {

@@ -87,7 +87,7 @@ public final class GgufFile {
           "has no language model, perhaps only an adapter or image projector; pass the model's own file");
     }
     for (Path part : parts.subList(1, parts.size())) {
-      var unused = read(part);
+      var _ = read(part);
     }
     Map<String, String> parameters =
         GgufOptions.defaults(

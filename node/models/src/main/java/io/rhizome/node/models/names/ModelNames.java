@@ -119,7 +119,7 @@ public final class ModelNames {
    */
   public static ModelNames watching(PolicyStore store, Function<String, Holders> holders) {
     ModelNames names = new ModelNames(holders);
-    var unused = PolicyWatcher.ofKinds(store, KIND::equals, names::applyPolicy);
+    var _ = PolicyWatcher.ofKinds(store, KIND::equals, names::applyPolicy);
     return names;
   }
 

@@ -180,7 +180,7 @@ final class CopyWithdrawal {
       Predicate<Replica> keepsInUse =
           copy -> copy.state().isServed() && (deleteFiles || copy.pinned());
       // Placement may have copied the returned node's version to this one.
-      var unused =
+      var _ =
           withdraw(key.model(), List.of(key), new Reach(keepsInUse, deleteFiles, List.of()))
               .thenCompose(ended -> withdrawOwn(request(key.model(), ended, deleteFiles)))
               .whenComplete((done, error) -> {

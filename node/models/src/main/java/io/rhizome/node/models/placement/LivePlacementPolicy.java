@@ -80,7 +80,7 @@ public final class LivePlacementPolicy implements PlacementPolicy, Failover {
   /** Follows the store. Routing must watch it already, so that its rules are updated first. */
   public void watch(Runnable onChange) {
     this.onChange = onChange;
-    var unused = PolicyWatcher.ofKinds(store, KINDS::contains, this::read);
+    var _ = PolicyWatcher.ofKinds(store, KINDS::contains, this::read);
   }
 
   private void read(PolicySnapshot snapshot) {

@@ -12,6 +12,7 @@ import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -149,7 +150,7 @@ final class MissedWithdrawals {
     if (entries.values().removeIf(ticks -> ticks >= LAST_TICKS)) {
       save();
     }
-    return due;
+    return Collections.unmodifiableSet(due);
   }
 
   /** Does not wait for a write of the file. */

@@ -101,7 +101,7 @@ public final class PlacementDriver implements AutoCloseable {
         call.owner().equals(self)
             ? onReport(self, call.shards(), call.report(), ReportTerm.ROUND)
             : peers.report(self, call);
-    var unused =
+    var _ =
         answer.whenComplete((reply, error) ->
             thread.execute(() -> {
               if (error == null) {
@@ -258,7 +258,7 @@ public final class PlacementDriver implements AutoCloseable {
     @Override
     public void begin(Move intent) {
       log.info("placement: {} {}: {}", intent.action(), intent.key(), intent.reason().text());
-      var unused =
+      var _ =
           replicas
               .execute(intent, () -> progressed = true)
               .whenComplete((done, error) -> thread.execute(() -> end(intent, error)));

@@ -79,7 +79,7 @@ public final class PlacementPeerService
   }
 
   private static <T> void reply(StreamObserver<T> observer, CompletableFuture<T> answer) {
-    var unused =
+    var _ =
         answer.whenComplete((response, error) -> {
           if (error == null) {
             observer.onNext(response);

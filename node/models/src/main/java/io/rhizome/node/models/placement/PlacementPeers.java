@@ -50,7 +50,7 @@ final class PlacementPeers {
 
   /** Asks a node to report. If the call fails, the owner asks again. */
   void wantReport(NodeId node) {
-    var unused =
+    var _ =
         calls.call(
             node,
             PlacementPeerServiceGrpc.getWantReportMethod(),

@@ -107,7 +107,7 @@ public final class RolloutDriver implements AutoCloseable {
 
   /** Follows the documents of a store. */
   public void watch(PolicyStore store) {
-    var unused = PolicyWatcher.ofKinds(store, Kind.ROLLOUT.text()::equals, this::onPolicyChange);
+    var _ = PolicyWatcher.ofKinds(store, Kind.ROLLOUT.text()::equals, this::onPolicyChange);
   }
 
   /** The versions of a model's rollout, for placement; empty if it has none. */
@@ -260,7 +260,7 @@ public final class RolloutDriver implements AutoCloseable {
     }
     Operation operation = decided.effects().operation();
     if (operation != null) {
-      var unused =
+      var _ =
           LiveRollout.unlessForbidden(
                   operation,
                   ports.obstacles().apply(rollout.id.model()).orElse(null),

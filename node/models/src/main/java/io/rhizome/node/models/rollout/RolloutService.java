@@ -27,7 +27,7 @@ public final class RolloutService extends RolloutServiceGrpc.RolloutServiceImplB
   @Override
   public void listRollouts(
       ListRolloutsRequest request, StreamObserver<ListRolloutsResponse> observer) {
-    var unused =
+    var _ =
         status
             .get()
             .thenAccept(response -> {

@@ -60,7 +60,7 @@ public final class SignatureRepair {
     List<SignedManifest> kept = lastUntrusted.stream().filter(this::isTrusted).toList();
     lastUntrusted = untrusted;
     if (!kept.isEmpty()) {
-      var unused =
+      var _ =
           models.replaceSignatures(
               kept.stream().flatMap(each -> models.manifest(each.id()).stream()).toList());
     }
@@ -96,7 +96,7 @@ public final class SignatureRepair {
   }
 
   private void ask(NodeId holder, SignedManifest stored) {
-    var unused =
+    var _ =
         source
             .manifest(holder, stored.id())
             .thenCompose(signed -> models.replaceSignatures(List.of(signed)))

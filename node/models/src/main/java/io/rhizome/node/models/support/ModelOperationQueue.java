@@ -45,7 +45,7 @@ public final class ModelOperationQueue implements AutoCloseable {
   /** Like {@link #submit(String, Work)}, but cancelling the future interrupts the work. */
   public <T> CompletableFuture<T> submitInterruptible(String what, Work<T> work) {
     Operation<T> operation = new Operation<>(what, work);
-    var unused =
+    var _ =
         operation.future.whenComplete((value, failure) -> {
           if (operation.future.isCancelled()) {
             operation.interrupt();

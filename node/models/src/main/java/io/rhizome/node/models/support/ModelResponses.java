@@ -34,7 +34,7 @@ public final class ModelResponses {
   /** Invokes one of the two callbacks when the operation completes. */
   public static <T> void onCompletion(
       CompletableFuture<T> operation, Consumer<T> onDone, Consumer<StatusException> onFailed) {
-    var unused =
+    var _ =
         operation.whenComplete((result, error) -> {
           if (error != null) {
             onFailed.accept(toStatus(error));

@@ -34,13 +34,13 @@ final class GpuWatch {
   /** Schedules a review of the models that lack room, unless one is due. */
   void reviewLater() {
     if (scheduled.compareAndSet(false, true)) {
-      var unused = timers.schedule(this::review, PERIOD_NANOS);
+      var _ = timers.schedule(this::review, PERIOD_NANOS);
     }
   }
 
   private void review() {
     scheduled.set(false);
-    var unused =
+    var _ =
         models
             .moveToGpus()
             .whenComplete((lacksRoom, failure) -> {

@@ -79,7 +79,7 @@ public final class ModelsFeature implements Feature {
   private void fetchLostModels() {
     if (!models.lost().isEmpty()) {
       models.lost().fetch();
-      var unused = timers.schedule(this::fetchLostModels, REFETCH_NANOS);
+      var _ = timers.schedule(this::fetchLostModels, REFETCH_NANOS);
     }
   }
 

@@ -142,7 +142,7 @@ public final class NameHolders {
           .filter(each -> each.getValue().refuses())
           .forEach(each -> eligible.add(each.getKey()));
     }
-    return eligible;
+    return Collections.unmodifiableSortedSet(eligible);
   }
 
   /** Returns whether every node answers the name's chats, as is usual. */

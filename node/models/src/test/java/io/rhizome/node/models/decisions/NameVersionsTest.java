@@ -523,7 +523,7 @@ class NameVersionsTest {
   }
 
   private void send(Machine sender, Decision decision) {
-    var unused =
+    var _ =
         first.exchange.answer(
             sender.id,
             ExchangeDecisionsRequest.newBuilder().addEntries(decision.toMessage()).build());

@@ -242,7 +242,7 @@ class ModelFetcherTest {
 
   @Test
   void servesTheVerifiedChunksOfAFileThatItStillFetches() throws Exception {
-    var unused = loadUntilByte(3, digits, "weights", "labels");
+    var _ = loadUntilByte(3, digits, "weights", "labels");
     Digest file = Digest.sha256(bytes("weights"));
     List<Chunk> chunks = models.exports().index(node(1), file).chunks();
 
@@ -297,7 +297,7 @@ class ModelFetcherTest {
             .filter(why -> model.equals("secret") && (peer == null || peer.id().equals(node(2)))));
     Digest file = Digest.sha256(bytes("public"));
     source.file(1, file, "keylic");
-    var unused = loadUntilByte(3, signed("open", 1, "public"));
+    var _ = loadUntilByte(3, signed("open", 1, "public"));
     ModelExports exports = models.exports();
     await()
         .until(

@@ -78,7 +78,7 @@ final class AlertSurvey {
     for (AlertInfo alert :
         all.getAlertsList().stream()
             .map(TrackedAlert::getAlert)
-            .sorted(firingFirst.thenComparing(AlertInfo::getSinceMillis))
+            .sorted(firingFirst.thenComparingLong(AlertInfo::getSinceMillis))
             .toList()) {
       long id = AlertTracker.idOf(alert);
       if (listed.add(id)) {

@@ -163,7 +163,7 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
 
   @Override
   public void start() {
-    var unused = PolicyWatcher.ofKinds(store, AlertPolicy::dependsOn, changed -> readPolicy());
+    var _ = PolicyWatcher.ofKinds(store, AlertPolicy::dependsOn, changed -> readPolicy());
     readPolicy();
   }
 

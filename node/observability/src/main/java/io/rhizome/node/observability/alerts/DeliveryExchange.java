@@ -95,7 +95,7 @@ final class DeliveryExchange {
   synchronized void recall(AlertOwners owners, long nowMillis) {
     for (NodeId heir : owners.otherHeirs(self).toList()) {
       if (!recalledFrom.contains(heir) && calledMillis.putIfAbsent(heir, nowMillis) == null) {
-        var unused =
+        var _ =
             peers
                 .apply(heir, GetAlertStateRequest.getDefaultInstance())
                 .thenAccept(known -> onRecalled(heir, known));
@@ -117,8 +117,7 @@ final class DeliveryExchange {
                   .addAllShared(deliveries)
                   .addAllDeliveriesOf(deliveries.stream().map(AlertDelivery::getAlertId).toList())
                   .build();
-          var unused =
-              peers.apply(peer, request).thenAccept(known -> onShared(peer, deliveries, known));
+          var _ = peers.apply(peer, request).thenAccept(known -> onShared(peer, deliveries, known));
         });
   }
 

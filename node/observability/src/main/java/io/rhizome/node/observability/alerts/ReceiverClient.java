@@ -76,7 +76,7 @@ final class ReceiverClient implements AlertOutbox.Sender {
 
   /** Throws if this node lacks a secret of the receiver. */
   void checkSecrets(AlertReceiver receiver) throws IOException {
-    var unused = target(receiver);
+    var _ = target(receiver);
   }
 
   private HttpTarget target(AlertReceiver receiver) throws IOException {

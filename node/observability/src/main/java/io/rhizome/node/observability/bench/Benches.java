@@ -191,7 +191,7 @@ public final class Benches {
             meteredHolders(owners, ownName),
             serving.view()::nameOf);
     BenchRun run = new BenchRun(asked, target, others, runtime::nanos);
-    var unused = end.thenAccept(run::cancel);
+    var _ = end.thenAccept(run::cancel);
     run.run(candidates, call::onNext);
   }
 

@@ -14,6 +14,7 @@ import io.rhizome.node.serving.api.json.InferRequestReader;
 import io.rhizome.v1.RunBenchRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongFunction;
@@ -59,7 +60,7 @@ record Workloads(RunBenchRequest asked) {
       String sound = "a made sound of " + MadeSamples.SOUND_SECONDS + " s";
       all.add(transcriptions(List.of(MadeSamples.sound()), sound));
     }
-    return all;
+    return Collections.unmodifiableList(all);
   }
 
   private String text(long number, int words) {

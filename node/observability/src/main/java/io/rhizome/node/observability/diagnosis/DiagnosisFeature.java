@@ -105,7 +105,7 @@ public final class DiagnosisFeature implements Feature {
   }
 
   private synchronized void addToReport(Report.Builder report) {
-    var unused = sampleProblems();
+    var _ = sampleProblems();
     timer.addToReport(report, runtime.nanos());
   }
 

@@ -85,7 +85,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
     drift = new SiteDrift(site);
     files = new DetectorFiles(state.in("drift"));
     files.readAll().forEach(this::adopt);
-    var unused = drift.takeChanged();
+    var _ = drift.takeChanged();
   }
 
   /** Takes the reports of the site's nodes for one minute. */
@@ -124,7 +124,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
   }
 
   private void copyFrom(NodeId peer) {
-    var unused =
+    var _ =
         samplePeers
             .call(
                 peer,

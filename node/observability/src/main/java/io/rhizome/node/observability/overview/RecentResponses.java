@@ -80,7 +80,7 @@ final class RecentResponses<K, V> {
           .forEach(entry -> calls.add(entry.call));
     }
     begun.forEach((key, entry) -> {
-      var unused =
+      var _ =
           call.apply(key)
               .whenComplete((value, failure) -> store(entry, value, failure).complete(null));
     });

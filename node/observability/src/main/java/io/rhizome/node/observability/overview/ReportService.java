@@ -77,7 +77,7 @@ final class ReportService extends ReportServiceGrpc.ReportServiceImplBase {
 
   /** Ends a call with the outcome of a query. */
   static <T> void answer(CompletableFuture<T> query, StreamObserver<T> observer) {
-    var unused =
+    var _ =
         query.whenComplete((answer, failure) -> {
           if (failure == null) {
             observer.onNext(answer);

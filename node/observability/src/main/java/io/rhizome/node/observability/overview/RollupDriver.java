@@ -190,7 +190,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
                 RollupServiceGrpc.getPullMethod(),
                 pull.request().toBuilder().setWallMillis(runtime.wallMillis()).build(),
                 PeerCalls.within(PULL_TIMEOUT));
-    var unused =
+    var _ =
         call.whenComplete((page, failure) ->
             thread.execute(() -> {
               if (failure == null) {

@@ -217,7 +217,7 @@ final class SpanSpool implements SpanExporter {
   public CompletableResultCode shutdown() {
     stopping = true;
     if (!isDrained()) {
-      var unused = runtime.completeOnTimeout(drained, false, OtlpTracing.CLOSE_LIMIT).join();
+      var _ = runtime.completeOnTimeout(drained, false, OtlpTracing.CLOSE_LIMIT).join();
     }
     thread.close();
     return CompletableResultCode.ofSuccess();

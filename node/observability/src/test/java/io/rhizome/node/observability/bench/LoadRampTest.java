@@ -69,7 +69,7 @@ class LoadRampTest {
             .addAttempts(RequestAttempt.newBuilder().setNode("gpu").setOutcome("overloaded"))
             .build();
     while (!step.isOver()) {
-      var unused = step.onEnded(MILLI, failure);
+      var _ = step.onEnded(MILLI, failure);
     }
     return step.result();
   }

@@ -75,7 +75,7 @@ class LiveReportsTest implements LiveReports.Source {
 
   private void refreshAfter(long pauseNanos, boolean all) {
     nanos += pauseNanos;
-    var unused = live.refresh(all, site -> true, site -> false);
+    var _ = live.refresh(all, site -> true, site -> false);
   }
 
   @Test

@@ -116,7 +116,7 @@ final class ZmqPort implements AutoCloseable {
     }
     running++;
     List<byte[]> envelope = List.copyOf(parts.subList(0, ENVELOPE_PARTS));
-    var unused =
+    var _ =
         handler
             .apply(parts.subList(ENVELOPE_PARTS, parts.size()))
             .thenAccept(

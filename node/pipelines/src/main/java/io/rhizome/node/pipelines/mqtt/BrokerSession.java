@@ -123,7 +123,7 @@ final class BrokerSession implements PacketReader.Listener {
 
   void publish(PublishWindow.Outgoing message) {
     if (lost.isDone()) {
-      var unused = lost.exceptionally(message.done()::completeExceptionally);
+      var _ = lost.exceptionally(message.done()::completeExceptionally);
     } else {
       window.add(message);
     }

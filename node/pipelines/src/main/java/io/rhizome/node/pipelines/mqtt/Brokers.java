@@ -71,7 +71,7 @@ public final class Brokers implements AutoCloseable {
   public synchronized void close() {
     closed = true;
     if (loop != null) {
-      var unused = loop.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS);
+      var _ = loop.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS);
     }
   }
 }

@@ -34,7 +34,7 @@ final class SessionDriver extends SimpleChannelInboundHandler<ByteBuf> {
         channel
             .eventLoop()
             .scheduleWithFixedDelay(() -> run(session::onSecond), 1, 1, TimeUnit.SECONDS);
-    var unused = channel.closeFuture().addListener(closed -> seconds.cancel(false));
+    var _ = channel.closeFuture().addListener(closed -> seconds.cancel(false));
   }
 
   /** Runs a task on the session's thread. Thread-safe. */
@@ -50,14 +50,14 @@ final class SessionDriver extends SimpleChannelInboundHandler<ByteBuf> {
 
   private void followSession() {
     if (session.lost.isDone()) {
-      var unused = channel.close();
+      var _ = channel.close();
     } else {
       channel.config().setAutoRead(!session.isWaiting());
     }
   }
 
   private void write(MqttMessage packet) {
-    var unused =
+    var _ =
         channel.writeAndFlush(packet).addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
   }
 
@@ -84,13 +84,12 @@ final class SessionDriver extends SimpleChannelInboundHandler<ByteBuf> {
 
   /** Closes the socket without a DISCONNECT. Thread-safe. */
   void abort() {
-    var unused = channel.close();
+    var _ = channel.close();
   }
 
   private void disconnect() {
     session.end(new IOException("the connection was closed"), false);
-    var unused =
-        channel.writeAndFlush(MqttMessage.DISCONNECT).addListener(ChannelFutureListener.CLOSE);
+    var _ = channel.writeAndFlush(MqttMessage.DISCONNECT).addListener(ChannelFutureListener.CLOSE);
     var unusedToo =
         channel.eventLoop().schedule(this::followSession, LINGER_SECONDS, TimeUnit.SECONDS);
   }

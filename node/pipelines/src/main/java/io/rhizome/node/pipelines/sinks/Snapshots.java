@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import javax.imageio.ImageIO;
 import javax.imageio.stream.MemoryCacheImageInputStream;
@@ -41,7 +42,7 @@ final class Snapshots {
       return List.of(NO_IMAGE);
     }
     forms.add(NO_IMAGE);
-    return forms;
+    return Collections.unmodifiableList(forms);
   }
 
   /**

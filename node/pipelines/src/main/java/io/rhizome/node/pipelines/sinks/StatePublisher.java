@@ -189,7 +189,7 @@ public final class StatePublisher implements AutoCloseable {
       removals = gone;
       notifyAll();
     }
-    var unused = removed.await(REMOVAL_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = removed.await(REMOVAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   public Optional<Problem> problem() {

@@ -108,7 +108,7 @@ final class FfmpegProcess implements AutoCloseable {
 
   /** A pipe cannot seek, so this reads. */
   void skip(Header frame) throws IOException {
-    var unused =
+    var _ =
         withinLimit(() -> {
           byte[] buffer = new byte[SKIP_BYTES];
           for (long left = YuvImage.sizeBytes(frame.width(), frame.height()); left > 0; ) {
@@ -125,7 +125,7 @@ final class FfmpegProcess implements AutoCloseable {
   private <T> T withinLimit(Reading<T> reading) throws IOException {
     CompletableFuture<Boolean> done = runtime.orTimeout(new CompletableFuture<>(), PIXELS_LIMIT);
     // Unlike the process itself, its handle leaves the output open for the reader.
-    var unused = done.exceptionally(late -> process.toHandle().destroyForcibly());
+    var _ = done.exceptionally(late -> process.toHandle().destroyForcibly());
     try {
       return reading.run();
     } catch (EOFException e) {

@@ -111,7 +111,7 @@ public final class MessageQueues {
 
   /** Forces a former owner's messages to disk, or throws and keeps none. Blocks. */
   public void addMoved(List<byte[]> records) throws IOException {
-    var unused = add(moved, records);
+    var _ = add(moved, records);
   }
 
   boolean expectsOlder() {

@@ -87,7 +87,7 @@ public final class CalledPipeline implements ComposedModel {
     } catch (MalformedException | RefusedException e) {
       response = CompletableFuture.failedFuture(e);
     }
-    var unused =
+    var _ =
         response.whenComplete((answer, failure) -> {
           hold.release();
           if (failure == null) {

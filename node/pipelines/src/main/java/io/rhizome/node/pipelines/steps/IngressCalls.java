@@ -96,7 +96,7 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
     Cancellable call = parts.ingress().serve(sender, body, reply);
     current = call;
     // The lookup of a model's metadata does not know the deadline.
-    var unused =
+    var _ =
         parts
             .runtime()
             .orTimeout(

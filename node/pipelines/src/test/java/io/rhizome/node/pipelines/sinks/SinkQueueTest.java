@@ -86,7 +86,7 @@ class SinkQueueTest {
 
   private void runAMinute(SinkQueue queue) throws InterruptedException {
     for (int second = 0; second < 62; second++) {
-      var unused = queue.sendNext();
+      var _ = queue.sendNext();
       nowNanos += Duration.ofSeconds(1).toNanos();
     }
   }

@@ -11,7 +11,7 @@ class StreamClockTest {
   private final StreamClock clock = new StreamClock(200 * MILLI);
 
   private long lagMillis(long stampMillis, long arrivalMillis) {
-    var unused = clock.advance(1_000 * stampMillis);
+    var _ = clock.advance(1_000 * stampMillis);
     return clock.arrive(arrivalMillis * MILLI) / MILLI;
   }
 

@@ -42,7 +42,7 @@ final class AuthFailureLimiter {
   /** Records a failure from an address. */
   synchronized void add(InetAddress from, long nowNanos) {
     sweep(nowNanos);
-    boolean unused =
+    boolean _ =
         buckets
             .computeIfAbsent(prefix(from), prefix -> new TokenBucket(PER_SECOND, BURST, nowNanos))
             .tryAcquire(nowNanos);

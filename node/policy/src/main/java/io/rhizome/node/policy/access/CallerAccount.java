@@ -26,7 +26,7 @@ public enum CallerAccount {
 
   /** Loads the native library, so that the first caller need not wait for it. Blocks. */
   public static void prepare() {
-    var unused = SocketOwners.ownUser();
+    var _ = SocketOwners.ownUser();
   }
 
   /** Returns the account at the client's end of a connection. Takes four system calls. */

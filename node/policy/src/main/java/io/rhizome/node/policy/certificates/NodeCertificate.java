@@ -129,7 +129,7 @@ public record NodeCertificate(NodeId node, String pem) {
   public static StateFile<NodeCertificate> fileIn(StateDirectory state, NodeId node) {
     Function<String, NodeCertificate> read =
         pem -> {
-          var unused = decode(FILE, pem);
+          var _ = decode(FILE, pem);
           return new NodeCertificate(node, pem);
         };
     return state

@@ -49,8 +49,7 @@ final class CallerLookups {
       return ask(caller);
     }
     if (now.isLearned(caller) && !kept.get().contains(caller)) {
-      var unused =
-          ask(caller); // Only an operator's list has it, and the connection may outlast that.
+      var _ = ask(caller); // Only an operator's list has it, and the connection may outlast that.
     }
     return DONE;
   }
@@ -66,7 +65,7 @@ final class CallerLookups {
       }
       running.put(caller, result);
     }
-    var unused =
+    var _ =
         directory
             .apply(caller)
             .whenComplete((answer, failure) -> {

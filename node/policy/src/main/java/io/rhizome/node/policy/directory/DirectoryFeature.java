@@ -144,7 +144,7 @@ public final class DirectoryFeature implements Feature {
     if (answers.length == 0) {
       enrollments.dropOutdated();
     } else {
-      var unused =
+      var _ =
           CompletableFuture.allOf(answers)
               .whenCompleteAsync((done, failure) -> enrollments.dropOutdated(), blocking);
     }

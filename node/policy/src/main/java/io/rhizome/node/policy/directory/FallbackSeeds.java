@@ -11,6 +11,7 @@ import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -50,7 +51,7 @@ final class FallbackSeeds {
     }
     if (client.isLeaf() && schedule.isDue(nowNanos) && !client.directories().isEmpty()) {
       schedule.onAttempt(nowNanos);
-      var unused =
+      var _ =
           client
               .askForMeetingPoints()
               .thenAccept(answer -> latest = answer)
@@ -70,7 +71,7 @@ final class FallbackSeeds {
     membership.get().members().values().stream()
         .filter(member -> member.status().usable())
         .forEach(member -> leads.remove(member.state().mesh()));
-    return leads;
+    return Collections.unmodifiableList(leads);
   }
 
   boolean contains(Member member) {

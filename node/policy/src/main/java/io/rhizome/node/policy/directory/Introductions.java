@@ -183,7 +183,7 @@ final class Introductions {
   }
 
   private static void logFailure(CompletableFuture<?> call) {
-    var unused =
+    var _ =
         call.exceptionally(failure -> {
           log.debug("a node has sent no admissions: {}", failure.getMessage());
           return null;

@@ -112,7 +112,7 @@ public final class JoinHandler {
                     policy -> {
                       // Verify the token first, so that outsiders cannot fill the bounded set
                       // of used nonces.
-                      TokenBody unused = signedToken(policy, request);
+                      var _ = signedToken(policy, request);
                       return enroll(joiner, statement, request);
                     }));
   }

@@ -51,7 +51,7 @@ public final class JoinText {
       token
           .getSeedsList()
           .forEach(seed -> {
-            var unused = addresses(seed);
+            var _ = addresses(seed);
             NodeId.of(seed.getNode().toByteArray());
           });
       return token;

@@ -58,7 +58,7 @@ public final class PolicyEnrolledMembers implements EnrolledMembers, EnrollmentS
 
   /** Runs an action once {@link #isUpgradeFinished}, which may be at once. It must not block. */
   public void onUpgradeFinished(Runnable action) {
-    var unused = upgradeFinished.thenRun(action);
+    var _ = upgradeFinished.thenRun(action);
   }
 
   private void noteFinishedUpgrade(Enrollments members) {
@@ -69,8 +69,7 @@ public final class PolicyEnrolledMembers implements EnrolledMembers, EnrollmentS
 
   /** Starts watching a policy store. */
   public void watchPolicy(PolicyStore store) {
-    var unused =
-        PolicyWatcher.ofKinds(store, kind -> EnrollmentKind.of(kind).isPresent(), this::adopt);
+    var _ = PolicyWatcher.ofKinds(store, kind -> EnrollmentKind.of(kind).isPresent(), this::adopt);
   }
 
   /**

@@ -50,7 +50,7 @@ public final class PolicyReadiness {
 
   /** Runs an action once the policy has arrived. The action must not block. */
   public void onArrival(Runnable action) {
-    var unused = arrived.thenRun(action);
+    var _ = arrived.thenRun(action);
   }
 
   /** Blocks until the policy has arrived. After {@code limit}, its lack becomes a problem. */

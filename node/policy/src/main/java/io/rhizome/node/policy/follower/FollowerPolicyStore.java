@@ -401,7 +401,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   private void tickIfWaiting() {
     if (!ticking && !closed && isWaiting()) {
       ticking = true;
-      var unused = thread.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = thread.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 

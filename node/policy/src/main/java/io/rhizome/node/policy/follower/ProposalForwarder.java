@@ -80,7 +80,7 @@ final class ProposalForwarder {
       var others = scheduler.schedule(round::askOthers, PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
       var verdict = scheduler.schedule(round::onVerdict, VERDICT_MILLIS, TimeUnit.MILLISECONDS);
       round.ask(1);
-      var unused =
+      var _ =
           round.result.whenComplete((version, failure) -> {
             others.cancel(false);
             verdict.cancel(false);
@@ -108,7 +108,7 @@ final class ProposalForwarder {
       silent.addAll(now);
     }
     for (NodeId voter : now) {
-      var unused =
+      var _ =
           source
               .propose(voter, proposal)
               .whenComplete((version, failure) -> onAnswer(voter, version, failure));

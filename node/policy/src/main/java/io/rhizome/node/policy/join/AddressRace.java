@@ -32,7 +32,7 @@ final class AddressRace {
     AddressRace race = new AddressRace(channels);
     for (int i = 0; i < channels.size(); i++) {
       int index = i;
-      var unused =
+      var _ =
           timers.schedule(
               () -> race.watch(index, true), i * HEAD_START_MILLIS, TimeUnit.MILLISECONDS);
     }

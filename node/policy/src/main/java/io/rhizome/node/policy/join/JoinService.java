@@ -89,7 +89,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
       observer.onError(status(new PolicyException(PolicyException.Code.DENIED, why)));
       return;
     }
-    var unused =
+    var _ =
         handler
             .join(joiner, request)
             .thenCompose(joined ->

@@ -58,7 +58,7 @@ public final class RevocationClient {
   }
 
   private void ask(Endpoint address) {
-    var unused =
+    var _ =
         calls
             .call(
                 address,

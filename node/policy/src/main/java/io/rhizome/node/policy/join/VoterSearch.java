@@ -268,7 +268,7 @@ public final class VoterSearch {
 
   private void handle(
       CompletableFuture<AddressCalls.Answer<FindVotersResponse>> call, boolean withEnrollments) {
-    var unused =
+    var _ =
         call.thenAcceptAsync(
                 answer -> onAnswer(answer.peer(), answer.message(), withEnrollments),
                 ports.blocking())

@@ -6,7 +6,6 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.ListAdmissionsResponse;
 import io.rhizome.mesh.v1.WitnessedEnrollment;
 import io.rhizome.node.keys.Identity;
-import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Origin;
@@ -427,7 +426,7 @@ public final class FarEnrollments {
         || !ExcerptIndex.canBeShown(image, key)) {
       throw new IllegalArgumentException(key + " is no admission that a peer may show");
     }
-    Roster.Entry unused = EntryBody.parse(key, resource.body());
+    var _ = EntryBody.parse(key, resource.body());
     return new Learned(resource, origin, image.snapshot().version(), shown);
   }
 

@@ -266,7 +266,7 @@ public final class MeshVerifier implements PolicyVerifier {
 
   private static void requireReadableSummary(PolicySnapshot policy) throws PolicyException {
     try {
-      FleetSummary unused = FleetSummary.in(policy);
+      var _ = FleetSummary.in(policy);
     } catch (IllegalArgumentException e) {
       throw denied("the summary of the fleet is malformed: " + e.getMessage());
     }

@@ -97,7 +97,7 @@ public final class PairingOffer {
     token = creating(request, 0, EnrollmentKind.TOKEN.key(tokenId));
     tenant = creating(request, 1, TENANT);
     key = creating(request, 2, new ResourceKey(ApiKey.KIND, text.id()));
-    var unused = tokenBody();
+    var _ = tokenBody();
   }
 
   private static Proposal creating(CreateCodeRequest request, int index, ResourceKey expected) {

@@ -80,7 +80,7 @@ final class BootstrapProbe {
         .filter(member -> member.status().usable() && !member.id().equals(decision.self()))
         .limit(MAX_ASKED)
         .forEach(member -> usable.add(member.id()));
-    var unused =
+    var _ =
         exchange
             .askAll(usable)
             .thenAcceptAsync(answers -> onAnswers(usable.size(), answers), thread);
@@ -93,22 +93,25 @@ final class BootstrapProbe {
     }
     BootstrapDecision.Verdict verdict =
         decision.decide(nanoTime.getAsLong() - startedNanos, asked, answers);
-    if (verdict instanceof BootstrapDecision.Verdict.Found) {
-      running = false;
-      outcome.found().run();
-    } else if (verdict instanceof BootstrapDecision.Verdict.Follow follow) {
-      log.warn("policy has voters already: this node follows them and founds nothing");
-      running = false;
-      outcome.follow().accept(follow.voters());
-    } else if (verdict instanceof BootstrapDecision.Verdict.Stranded stranded) {
-      log.error("{}", stranded.why());
-      retryAfter(STRANDED_MILLIS);
-    } else {
-      retryAfter(RETRY_MILLIS);
+    switch (verdict) {
+      case BootstrapDecision.Verdict.Found _ -> {
+        running = false;
+        outcome.found().run();
+      }
+      case BootstrapDecision.Verdict.Follow follow -> {
+        log.warn("policy has voters already: this node follows them and founds nothing");
+        running = false;
+        outcome.follow().accept(follow.voters());
+      }
+      case BootstrapDecision.Verdict.Stranded stranded -> {
+        log.error("{}", stranded.why());
+        retryAfter(STRANDED_MILLIS);
+      }
+      default -> retryAfter(RETRY_MILLIS);
     }
   }
 
   private void retryAfter(long millis) {
-    var unused = thread.schedule(this::queryPeers, millis, TimeUnit.MILLISECONDS);
+    var _ = thread.schedule(this::queryPeers, millis, TimeUnit.MILLISECONDS);
   }
 }

@@ -46,7 +46,7 @@ public final class BootstrapProposer {
 
   /** Schedules the next check for a missing initial policy. */
   public void start() {
-    var unused = thread.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = thread.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private void tick() {
@@ -60,7 +60,7 @@ public final class BootstrapProposer {
     CompletionStage<Long> proposed =
         store.propose(founding.proposal(self, store.snapshot().version(), runtime.entropy()));
     proposing = true;
-    var unused =
+    var _ =
         proposed.whenComplete((version, failure) -> {
           if (failure == null) {
             log.info("the mesh {} is founded", founding.mesh());

@@ -42,7 +42,7 @@ final class EpochExchange {
         .limit(MAX_NOTIFIED_AT_ONCE)
         .forEach(node -> {
           notified.add(node);
-          var unused =
+          var _ =
               exchange
                   .apply(node)
                   .whenComplete((answer, failure) -> {

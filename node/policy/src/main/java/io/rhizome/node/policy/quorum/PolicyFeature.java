@@ -87,7 +87,7 @@ public final class PolicyFeature implements Feature {
   public void start() throws InterruptedException {
     quorum.start();
     CountDownLatch replayed = new CountDownLatch(1);
-    var unused = quorum.replayed().thenRun(replayed::countDown);
+    var _ = quorum.replayed().thenRun(replayed::countDown);
     replayed.await();
     if (founder != null) {
       founder.start();

@@ -140,7 +140,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   @Override
   public void propose(ProposeRequest request, StreamObserver<ProposeResponse> observer) {
-    var unused =
+    var _ =
         lossesOf(request)
             .whenComplete((lost, failure) -> {
               if (failure != null
@@ -206,7 +206,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
     var parts = (ServerCallStreamObserver<GetPolicyResponse>) observer;
     ImageSender sender = new ImageSender(parts);
     parts.setOnReadyHandler(sender);
-    var unused =
+    var _ =
         (request.getTakesExcerpt() ? farNodes.addTo(own) : store.whole())
             .whenComplete((image, failure) -> {
               if (failure == null) {
@@ -407,7 +407,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
               .asRuntimeException());
       return;
     }
-    var unused =
+    var _ =
         recovery
             .order()
             .recover(order, request.getForce(), newerFrom)

@@ -160,10 +160,10 @@ final class QuorumDriver {
     boolean awaitsVote = state.state() == State.JOINING && pollsLeft > 0;
     if (replayed.isDone() || !(replaying || awaitsVote)) {
       // The follower may still be telling its watchers, or have yet to take its voter's role.
-      var unused = stores.follower().flush().thenRun(() -> replayed.complete(null));
+      var _ = stores.follower().flush().thenRun(() -> replayed.complete(null));
       return;
     }
-    var unused =
+    var _ =
         thread.schedule(
             () -> awaitReplay(replaying ? pollsLeft : pollsLeft - 1),
             REPLAY_POLL_MILLIS,
@@ -285,7 +285,7 @@ final class QuorumDriver {
   private void after(Supplier<CompletionStage<Void>> work, Runnable event) {
     Step begin =
         () -> {
-          var unused =
+          var _ =
               work.get()
                   .whenComplete(
                       (done, failure) -> post(failure == null ? event : () -> fail(failure)));
@@ -389,10 +389,10 @@ final class QuorumDriver {
     }
     stores.follower().onVoters(List.copyOf(others(opened.status())));
     execute(state.onOpened(stores.voterEpoch()));
-    var unused =
-        opened.ready().whenComplete((ready, failure) -> post(() -> onReady(opened, failure)));
+    var _ = opened.ready().whenComplete((ready, failure) -> post(() -> onReady(opened, failure)));
   }
 
+  @SuppressWarnings("ReferenceEquality") // Only the same instance counts.
   private void onReady(VotingPolicyStore opened, @Nullable Throwable failure) {
     if (stores.voter() != opened || state.state() != State.JOINING) {
       return; // The voter has resigned, or the node is shutting down.
@@ -413,15 +413,15 @@ final class QuorumDriver {
    * Serves the voter's policy once the voter is promoted. If the leader changes before that,
    * another node may get the vote, and this one remains a follower until it is invited again.
    */
+  @SuppressWarnings("ReferenceEquality") // Only the same instance counts.
   private void serve(@Nullable VotingPolicyStore serving) {
     if (serving == null || stores.voter() != serving || !hasVote()) {
       return;
     }
     if (!serving.status().voters().contains(self)) {
-      var unused =
-          thread.schedule(() -> serve(serving), PROMOTION_POLL_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = thread.schedule(() -> serve(serving), PROMOTION_POLL_MILLIS, TimeUnit.MILLISECONDS);
     } else {
-      var unused = stores.follower().follow(self, serving);
+      var _ = stores.follower().follow(self, serving);
     }
   }
 
@@ -522,7 +522,7 @@ final class QuorumDriver {
     if (opened == null) {
       return; // The node is shutting down.
     }
-    var unused =
+    var _ =
         opened
             .ready()
             .thenCompose(ready -> opened.begin(run.image))

@@ -144,7 +144,7 @@ public final class QuorumMember implements AutoCloseable {
    * not cancel later runs.
    */
   public void repeat(long pauseMillis, Runnable task) {
-    var unused =
+    var _ =
         thread.scheduleWithFixedDelay(
             () -> {
               try {
@@ -242,7 +242,7 @@ public final class QuorumMember implements AutoCloseable {
     VotingPolicyStore voter = stores.voter();
     if (voter != null) {
       CountDownLatch done = new CountDownLatch(1);
-      var unused = voter.handOver().thenRun(done::countDown);
+      var _ = voter.handOver().thenRun(done::countDown);
       done.await();
     }
   }
@@ -335,6 +335,7 @@ public final class QuorumMember implements AutoCloseable {
     VoterSetQuery.ask(ports, unknown, answer -> onVoting(answer, voter, all));
   }
 
+  @SuppressWarnings("ReferenceEquality") // Only the same instance counts.
   private void resign(VotingPolicyStore voter, Collection<NodeId> remaining) {
     driver.on(state -> stores.voter() == voter ? state.onLostVote(remaining) : List.of());
   }

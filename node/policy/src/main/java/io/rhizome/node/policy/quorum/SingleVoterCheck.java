@@ -64,7 +64,7 @@ final class SingleVoterCheck {
                     .filter(member -> member.status().usable())
                     .isPresent())
             .toList();
-    var unused =
+    var _ =
         exchange
             .askAll(usable)
             .thenAcceptAsync(

@@ -67,7 +67,7 @@ final class VoterReconciler {
   }
 
   private void remove(NodeId gone, PolicyStatus status, VotingPolicyStore leading) {
-    var unused =
+    var _ =
         leading
             .remove(gone)
             .whenComplete((removed, failure) -> {

@@ -27,7 +27,7 @@ record VoterSetQuery(CompletableFuture<Void> done, Consumer<Voting> onAnswer)
     for (NodeId node : nodes) {
       CompletableFuture<Void> done = new CompletableFuture<>();
       Runnable cancel = source.follow(node, Long.MAX_VALUE, new VoterSetQuery(done, onAnswer));
-      var unused =
+      var _ =
           ports
               .runtime()
               .completeOnTimeout(done, null, source.allow(node, TIMEOUT))

@@ -195,7 +195,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
                 + " is not in touch with a leader that has a majority");
         return;
       }
-      var unused = voter.proposer().attempt(leader.get(), encoded).thenAccept(this::onOutcome);
+      var _ = voter.proposer().attempt(leader.get(), encoded).thenAccept(this::onOutcome);
     }
 
     private void onOutcome(Outcome outcome) {
@@ -215,7 +215,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
 
     private void retry(String why) {
       Voter voter = supervisor.voter();
-      var unused =
+      var _ =
           voter
               .missing()
               .thenAccept(missing -> retryWithout(voter, missing, why))
@@ -236,7 +236,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
       } else if (nanoTime.getAsLong() - endNanos >= 0) {
         giveUp("no answer in time: " + why);
       } else {
-        var unused = scheduler.schedule(this::next, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = scheduler.schedule(this::next, RETRY_MILLIS, TimeUnit.MILLISECONDS);
       }
     }
 

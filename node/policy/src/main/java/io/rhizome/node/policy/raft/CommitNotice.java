@@ -53,7 +53,7 @@ final class CommitNotice implements RaftInterceptor {
     }
     AppendRequest notice = emptyAppendAfter(leader, index);
     for (RaftMemberContext voter : leader.getCluster().getActiveMemberStates()) {
-      var unused = sender.send(voter.getMember().memberId(), RaftRpc.APPEND.subject(), notice);
+      var _ = sender.send(voter.getMember().memberId(), RaftRpc.APPEND.subject(), notice);
     }
   }
 

@@ -132,7 +132,7 @@ final class IdleHeartbeats implements RaftInterceptor {
     }
 
     void beatAfter(Duration delay) {
-      var unused = transport.schedule(this::onTimer, delay.toNanos());
+      var _ = transport.schedule(this::onTimer, delay.toNanos());
     }
 
     private void onTimer() {
@@ -181,7 +181,7 @@ final class IdleHeartbeats implements RaftInterceptor {
       MemberId to = member.getMember().memberId();
       AppendRequest heartbeat = CommitNotice.emptyAppendAfter(leader, last);
       long sentNanos = nanoTime.getAsLong();
-      var unused =
+      var _ =
           sender
               .send(to, RaftRpc.APPEND.subject(), heartbeat)
               .whenComplete((answer, error) -> {

@@ -43,7 +43,7 @@ final class ImageRestore {
       return;
     }
     MemberId self = voter.self();
-    var unused =
+    var _ =
         voter
             .proposer()
             .attempt(self, PolicyReplica.RESTORE, parts.get(part))
@@ -85,6 +85,6 @@ final class ImageRestore {
           new PolicyException(Code.FAILED, "cannot restore policy: " + reason));
       return;
     }
-    var unused = scheduler.schedule(() -> send(0), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = scheduler.schedule(() -> send(0), RETRY_MILLIS, TimeUnit.MILLISECONDS);
   }
 }

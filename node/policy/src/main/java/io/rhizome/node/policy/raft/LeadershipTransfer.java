@@ -174,7 +174,7 @@ final class LeadershipTransfer implements RaftInterceptor {
                       .thenAccept(
                           answer -> stays.put(other, Arrays.equals(answer, new byte[] {STAYS}))))
               .toArray(CompletableFuture<?>[]::new);
-      var unused =
+      var _ =
           CompletableFuture.allOf(answers)
               .exceptionally(oldOrAbsent -> null)
               .thenRunAsync(() -> choose(term, others, upToDate, stays), server.getThreadContext());
@@ -185,9 +185,9 @@ final class LeadershipTransfer implements RaftInterceptor {
       Optional<NodeId> successor =
           upToDate.stream().filter(other -> stays.getOrDefault(other, false)).findFirst();
       if (successor.isPresent()) {
-        var unused = send(successor.get(), CAMPAIGN, term);
+        var _ = send(successor.get(), CAMPAIGN, term);
       } else {
-        var unused =
+        var _ =
             probes
                 .missing()
                 .thenAccept(missing -> {
@@ -218,7 +218,7 @@ final class LeadershipTransfer implements RaftInterceptor {
 
     private void later(Runnable step) {
       if (!done.isDone()) {
-        var unused = server.getThreadContext().schedule(Duration.ofMillis(POLL_MILLIS), step);
+        var _ = server.getThreadContext().schedule(Duration.ofMillis(POLL_MILLIS), step);
       }
     }
   }

@@ -41,7 +41,7 @@ final class PolicyPublisher implements RaftInterceptor {
 
   /** Makes the state that an earlier run showed last the first that this run shows. */
   synchronized void resumeAt(long index) {
-    boolean unused = catchUp.mayShow(0, index);
+    var _ = catchUp.mayShow(0, index);
   }
 
   /** Call after each entry of any kind, because the commit index need not be that of a proposal. */

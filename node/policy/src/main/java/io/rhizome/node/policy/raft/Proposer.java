@@ -154,7 +154,7 @@ final class Proposer {
 
   /** Best effort: the session expires if the request is lost. */
   private void close(MemberId leader, Session old) {
-    var unused =
+    var _ =
         protocol.closeSession(leader, CloseSessionRequest.builder().withSession(old.id).build());
   }
 }

@@ -70,12 +70,12 @@ final class RaftThreads {
   /** Call after each applied entry. */
   void onApplied() {
     if (compactionDue.compareAndSet(false, true)) {
-      var unused = raft.getThreadContext().schedule(COMPACTION_DELAY, this::compact);
+      var _ = raft.getThreadContext().schedule(COMPACTION_DELAY, this::compact);
     }
   }
 
   private void compact() {
     compactionDue.set(false);
-    var unused = raft.getServiceManager().compact();
+    var _ = raft.getServiceManager().compact();
   }
 }

@@ -99,7 +99,7 @@ final class RaftWire {
                       new TimeoutException("this node did not answer " + subject)),
               timeoutNanos.getAsLong(),
               TimeUnit.NANOSECONDS);
-      var unused = bounded.whenComplete((got, error) -> timer.cancel(false));
+      var _ = bounded.whenComplete((got, error) -> timer.cancel(false));
     }
     return bounded;
   }

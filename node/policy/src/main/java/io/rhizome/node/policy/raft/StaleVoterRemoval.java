@@ -85,7 +85,7 @@ final class StaleVoterRemoval {
     if (closed) {
       return;
     }
-    var unused =
+    var _ =
         peers
             .ask(seeds)
             .thenAccept(this::onAnswers)
@@ -111,7 +111,7 @@ final class StaleVoterRemoval {
       log.warn("this voter has lost its disk: it leaves the voter set and joins again");
       answers.keySet().forEach(this::leave);
     }
-    var unused = scheduler.schedule(this::ask, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = scheduler.schedule(this::ask, RETRY_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private boolean isPair(SortedMap<NodeId, SortedSet<NodeId>> answers) {
@@ -126,7 +126,7 @@ final class StaleVoterRemoval {
     DefaultRaftMember member =
         new DefaultRaftMember(
             MemberId.from(self.toString()), RaftMember.Type.ACTIVE, Instant.EPOCH);
-    var unused =
+    var _ =
         protocol.leave(
             MemberId.from(voter.toString()), LeaveRequest.builder().withMember(member).build());
   }

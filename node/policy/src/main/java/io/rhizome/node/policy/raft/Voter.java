@@ -305,7 +305,7 @@ final class Voter implements AutoCloseable {
   }
 
   private void onError(CompletableFuture<Void> step) {
-    var unused =
+    var _ =
         step.exceptionally(error -> {
           failure.fail(error);
           ready.completeExceptionally(error);
@@ -320,7 +320,7 @@ final class Voter implements AutoCloseable {
    */
   private void restartElectionTimer() {
     if (raft.getRole() == RaftServer.Role.FOLLOWER && raft.getTerm() > 0) {
-      var unused = raft.getRaftRole().onAppend(new AppendRequest(0, self.id(), 0, 0, List.of(), 0));
+      var _ = raft.getRaftRole().onAppend(new AppendRequest(0, self.id(), 0, 0, List.of(), 0));
     }
   }
 
@@ -494,7 +494,7 @@ final class Voter implements AutoCloseable {
             return;
           }
           raft.setCommitIndex(index);
-          var unused =
+          var _ =
               raft.getServiceManager()
                   .apply(index)
                   .whenComplete((result, error) -> applied.complete(null));

@@ -61,11 +61,11 @@ final class VoterJoin {
             late.completeExceptionally(new NoVoteException(SECONDS));
           } else if (!closed.getAsBoolean() && !ready.isDone()) {
             log.info("no answer within {} s: the vote is asked for again", SECONDS);
-            var unused = raft.getCluster().join(seeds);
+            var _ = raft.getCluster().join(seeds);
             scheduleTimeout(ready, late);
           }
         };
-    var unused = executor.schedule(onTimeout, SECONDS, TimeUnit.SECONDS);
+    var _ = executor.schedule(onTimeout, SECONDS, TimeUnit.SECONDS);
   }
 
   /**

@@ -115,7 +115,7 @@ final class VoterProbes {
     near.retainAll(all);
     for (NodeId node : all) {
       long sentNanos = nanoTime.getAsLong();
-      var unused =
+      var _ =
           probe(node, MEASURED_NANOS)
               .whenComplete((answer, error) -> onMeasured(node, sentNanos, answer));
     }
@@ -192,7 +192,7 @@ final class VoterProbes {
               .toCompletableFuture());
     }
     return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
-        .thenApply(unused -> {
+        .thenApply(_ -> {
           synchronized (answers) {
             return answers;
           }

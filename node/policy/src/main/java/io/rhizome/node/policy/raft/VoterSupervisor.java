@@ -59,7 +59,7 @@ final class VoterSupervisor implements AutoCloseable {
 
   private void supervise(Voter opened) {
     opened.failure().onFailure(() -> scheduler.execute(() -> onStopped(opened)));
-    var unused =
+    var _ =
         opened
             .ready()
             .whenComplete((done, error) -> {
@@ -86,7 +86,7 @@ final class VoterSupervisor implements AutoCloseable {
   }
 
   private void reopenLater() {
-    var unused = scheduler.schedule(this::reopen, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = scheduler.schedule(this::reopen, RETRY_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private void reopen() {

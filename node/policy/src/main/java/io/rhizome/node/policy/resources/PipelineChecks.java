@@ -307,7 +307,7 @@ final class PipelineChecks {
 
   private void requireParsed(String pointer, Supplier<?> parser) {
     try {
-      var unused = parser.get();
+      var _ = parser.get();
     } catch (IllegalArgumentException e) {
       require(false, pointer, String.valueOf(e.getMessage()));
     }

@@ -105,7 +105,7 @@ final class SemanticChecks {
       return fault("/spec/rule", "has no effect with mode protect; remove one of them");
     }
     try {
-      var unused = KnownRules.get().placers().create(rule.name(), rule.parameters());
+      var _ = KnownRules.get().placers().create(rule.name(), rule.parameters());
       return Optional.empty();
     } catch (IllegalArgumentException e) {
       return fault("/spec/rule", String.valueOf(e.getMessage()));
@@ -174,7 +174,7 @@ final class SemanticChecks {
               .formatted(router.name(), Suggestions.suggestion("", router.name(), known.names())));
     }
     try {
-      var unused = known.create(router.name(), router.parameters());
+      var _ = known.create(router.name(), router.parameters());
       return Optional.empty();
     } catch (IllegalArgumentException e) {
       return fault("/spec/router", String.valueOf(e.getMessage()));

@@ -106,7 +106,7 @@ public final class Revocations {
     long version = store.snapshot().version();
     collect();
     enrolled.filterAgain();
-    var unused =
+    var _ =
         store.watch(
             version,
             new PolicyWatcher() {
@@ -170,7 +170,7 @@ public final class Revocations {
         due = List.copyOf(unsaved);
         unsaved.clear();
       }
-      boolean unused = files.append(due);
+      var _ = files.append(due);
     }
   }
 
@@ -246,7 +246,7 @@ public final class Revocations {
       }
       saveCollected();
       saved = files.append(accepted);
-      var unused = publish(accepted);
+      var _ = publish(accepted);
     }
     // A new node may get the mesh's old revocations just before its first policy.
     if (policy.get().snapshot().version() > 0) {

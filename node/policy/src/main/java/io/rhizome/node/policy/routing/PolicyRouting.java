@@ -108,7 +108,7 @@ public final class PolicyRouting implements Routing {
       Routers routers,
       Supplier<LocalTime> timeOfDay) {
     PolicyRouting routing = new PolicyRouting(enrollments, routers, timeOfDay);
-    var unused =
+    var _ =
         PolicyWatcher.ofKinds(
             store,
             kind -> kind.equals(ROUTE) || SitePatterns.dependsOn(kind),

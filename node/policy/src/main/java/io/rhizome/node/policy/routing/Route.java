@@ -45,7 +45,7 @@ record Route(
     String models = spec.path("models").asText();
     List<String> tenants = texts(spec.path("tenants"));
     if (spec.has("maxPolicyAge")) {
-      Duration unused = duration(spec.path("maxPolicyAge")); // Only validated here.
+      var _ = duration(spec.path("maxPolicyAge")); // Only validated here.
     }
     List<TimeWindow> windows = new ArrayList<>();
     for (JsonNode window : spec.path("timeWindows")) {

@@ -115,8 +115,7 @@ public final class NodeSealing {
       throw new ConfigException(file + " is missing" + remedy);
     }
     try {
-      var unused =
-          Identity.parse(file.toString(), Files.readString(file, StandardCharsets.ISO_8859_1));
+      var _ = Identity.parse(file.toString(), Files.readString(file, StandardCharsets.ISO_8859_1));
     } catch (ConfigException e) {
       throw new ConfigException(e.getMessage() + remedy, e);
     }
@@ -180,7 +179,7 @@ public final class NodeSealing {
   /** Throws a {@link ConfigException} with the remedy if the seal does not open this node. */
   public static void requireOpens(DiskSeal seal, Path data) throws IOException {
     if (Files.exists(data.resolve(NODE_KEY))) {
-      var unused = seal.read(data.resolve(NODE_KEY));
+      var _ = seal.read(data.resolve(NODE_KEY));
     }
   }
 

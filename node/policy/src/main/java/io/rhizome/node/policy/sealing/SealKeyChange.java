@@ -137,7 +137,7 @@ public final class SealKeyChange {
             return FileVisitResult.CONTINUE;
           }
 
-          /** The node cannot have sealed what it cannot read, such as {@code lost+found}. */
+          // The node cannot have sealed what it cannot read, such as lost+found.
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
             if (e instanceof AccessDeniedException || e instanceof FileSystemLoopException) {

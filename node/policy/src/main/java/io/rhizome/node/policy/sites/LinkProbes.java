@@ -96,7 +96,7 @@ final class LinkProbes extends LinkProbeServiceGrpc.LinkProbeServiceImplBase {
     CompletableFuture<Boolean> tcp = new CompletableFuture<>();
     NodeState there = new NodeState(at, at, new TreeMap<>(), List.of());
     channels.tryDirect(new Member(caller, Member.Status.ALIVE, 0, there, -1), tcp::complete);
-    var unused =
+    var _ =
         tcp.thenAcceptBoth(
             membership.pingByDatagram(caller, at, DATAGRAM_TIME),
             (connected, answered) -> {

@@ -95,7 +95,7 @@ public final class SiteAccounts implements SitePrices {
 
     this.terms = SiteSpecs.of(policy.snapshot(), sites);
     this.usage = restoreMonth();
-    var unused = PolicyWatcher.ofKinds(policy, SitePatterns::dependsOn, now -> readTerms());
+    var _ = PolicyWatcher.ofKinds(policy, SitePatterns::dependsOn, now -> readTerms());
   }
 
   /** Finds the terms of the far nodes' sites that a leaf has learned. */

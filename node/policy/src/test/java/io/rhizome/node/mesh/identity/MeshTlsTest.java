@@ -228,7 +228,7 @@ class MeshTlsTest {
   }
 
   private static void call(ManagedChannel channel) {
-    var unused =
+    var _ =
         HealthGrpc.newBlockingStub(channel)
             .withDeadlineAfter(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)
             .check(HealthCheckRequest.getDefaultInstance());

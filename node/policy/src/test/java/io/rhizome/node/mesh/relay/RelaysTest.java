@@ -291,7 +291,7 @@ class RelaysTest {
     alone.get();
     assertThat(first.relays.circuits()).isEqualTo(1);
 
-    var unused = caller.call(Lane.REQUESTS, ONCE);
+    var _ = caller.call(Lane.REQUESTS, ONCE);
     var unanswered = arrived.take();
     await(() -> {
       var large = caller.call(Lane.REQUESTS, ONCE);

@@ -87,7 +87,7 @@ class CallPathsTest {
         PeerConnection other =
             Objects.requireNonNull(
                 driver.pool().get(driver.nanos(), PeerPath.direct(id(2), address), Lane.CONTROL));
-        var unused = other.channel().getState(true);
+        var _ = other.channel().getState(true);
         int attempts = 0;
 
         try (Socket accepted = peer.accept()) {
@@ -124,7 +124,7 @@ class CallPathsTest {
         PeerConnection old =
             Objects.requireNonNull(
                 driver.pool().get(driver.nanos(), PeerPath.direct(id(2), address), Lane.CONTROL));
-        var unused = old.channel().getState(true);
+        var _ = old.channel().getState(true);
         CallPaths paths =
             new CallPaths(
                 driver, id(2), Lane.CONTROL, CallOptions.DEFAULT, new AttemptPath(), RelayRule.ANY);

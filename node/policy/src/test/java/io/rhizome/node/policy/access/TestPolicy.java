@@ -89,7 +89,7 @@ public final class TestPolicy {
 
   private void propose(Change change) {
     ProposalId id = ProposalId.random(random);
-    Long unused =
+    var _ =
         store
             .propose(
                 new Proposal(id, "mesh", store.snapshot().version(), List.of(change), NO_PROOF))

@@ -90,7 +90,7 @@ class PortCertificatesTest {
     Identity peer = Identity.loadOrCreate(dir.resolve("peer.key"));
     PortCertificates certificates = certificatesOf(node);
     certificates.install(issue(dir, node));
-    var unused = certificates.of(null);
+    var _ = certificates.of(null);
     certificates.refresh(policyWith(issue(dir, peer)), Instant.now());
     assertThat(certificates.problems()).isEmpty();
 
@@ -118,7 +118,7 @@ class PortCertificatesTest {
     certificates.install(new NodeCertificate(node.nodeId(), pem));
     assertThat(isDue(certificates)).isFalse();
 
-    var unused = certificates.of(null);
+    var _ = certificates.of(null);
     assertThat(isDue(certificates)).isTrue();
   }
 
@@ -128,7 +128,7 @@ class PortCertificatesTest {
     Identity node = Identity.generate();
     PortCertificates certificates =
         certificatesOf(node, "", new NodeRuntime(nanos::get, Instant::now, Random::new));
-    var unused = certificates.of(null);
+    var _ = certificates.of(null);
     assertThat(isDue(certificates)).isTrue();
 
     nanos.set(Duration.ofMinutes(11).toNanos());
@@ -155,7 +155,7 @@ class PortCertificatesTest {
     PortCertificates certificates =
         certificatesOf(node, "mesh: {advertise: gate.example}", NodeRuntime.system());
     certificates.install(issueWithHostCertificates(node, node, Instant.now()));
-    var unused = certificates.of(null);
+    var _ = certificates.of(null);
 
     assertThat(certificates.describe(StatusResponse.getDefaultInstance()).getUncertifiedHostsList())
         .containsExactly("gate.example");
@@ -193,7 +193,7 @@ class PortCertificatesTest {
     PortCertificates renewing = certificatesOf(renewer);
     PortCertificates certificates = certificatesOf(node);
     certificates.install(issued);
-    var unused = certificates.of(null);
+    var _ = certificates.of(null);
     assertThat(certificates.problems())
         .singleElement()
         .matches(problem -> problem.is(ProblemKind.CERTIFICATE_EXPIRY));
@@ -235,7 +235,7 @@ class PortCertificatesTest {
     }
     PortCertificates certificates = certificatesOf(node);
     certificates.install(issued);
-    var unused = certificates.of(null);
+    var _ = certificates.of(null);
     var wanted = certificates.wantedHostCertificate().orElseThrow();
 
     assertThat(
@@ -348,7 +348,7 @@ class PortCertificatesTest {
     Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     PortCertificates certificates = certificatesOf(node);
     certificates.install(issueWithHostCertificates(node, Identity.generate(), now));
-    var unused = certificates.of(null);
+    var _ = certificates.of(null);
     assertThat(certificates.firstExpiry()).contains(now.plus(Duration.ofDays(89)));
     assertThat(certificates.problems()).isEmpty();
 
@@ -370,7 +370,7 @@ class PortCertificatesTest {
     PortCertificates certificates = certificatesOf(node);
     certificates.install(issued);
     certificates.watchClock(() -> Optional.of(Duration.ofDays(20)));
-    var unused = certificates.of(null);
+    var _ = certificates.of(null);
     certificates.installHostCertificate(
         certificates.releaseHostCertificate(issued, Instant.MAX).orElseThrow());
     assertThat(certificates.problems())

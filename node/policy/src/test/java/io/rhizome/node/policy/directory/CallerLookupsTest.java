@@ -57,7 +57,7 @@ final class CallerLookupsTest {
     CallerLookups lookups = lookupsAt(LEAF);
 
     for (int stranger = 0; stranger < 200; stranger++) {
-      var unused = lookups.find(node(stranger));
+      var _ = lookups.find(node(stranger));
       questions.forEach(question -> question.complete(null));
     }
 

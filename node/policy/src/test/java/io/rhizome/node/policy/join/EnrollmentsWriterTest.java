@@ -100,7 +100,7 @@ class EnrollmentsWriterTest {
     Path policy = Files.createDirectories(directory.resolve("policy"));
     Files.setPosixFilePermissions(policy, PosixFilePermissions.fromString("rwxr-xr-x"));
 
-    var unused = new EnrollmentFile(StateDirectory.open(policy));
+    var _ = new EnrollmentFile(StateDirectory.open(policy));
 
     assertThat(Files.getPosixFilePermissions(policy))
         .isEqualTo(PosixFilePermissions.fromString("rwx------"));

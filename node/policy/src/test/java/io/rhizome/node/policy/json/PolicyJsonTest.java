@@ -17,7 +17,7 @@ class PolicyJsonTest {
   @Test
   void omitsSecretsAndOtherInternalKinds() {
     policy.put("MeshKey", "current", "{\"key\":\"secret\"}");
-    var unused = policy.key("acme", Role.CLIENT);
+    var _ = policy.key("acme", Role.CLIENT);
 
     assertThat(PolicyJson.resources("mesh", policy.store().snapshot()).findValuesAsText("kind"))
         .containsExactly("Tenant");

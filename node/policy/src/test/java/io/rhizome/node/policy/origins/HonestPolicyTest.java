@@ -96,7 +96,7 @@ class HonestPolicyTest {
       nodes.add(mesh.identity("n" + step));
     } else if (choice == 4 && nodes.size() > 1) {
       Identity node = nodes.remove(random.nextInt(nodes.size()));
-      var unused =
+      var _ =
           random.nextBoolean()
               ? mesh.commit(mesh.departure(node))
               : mesh.revoke(operator, NODE, node);

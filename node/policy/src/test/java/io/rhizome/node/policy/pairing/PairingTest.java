@@ -299,7 +299,7 @@ final class PairingTest {
 
   @Test
   void noSecondGuessIsTakenWhileTheFirstIsBeingTested() throws Exception {
-    var unused = begin("stranger", JOIN);
+    var _ = begin("stranger", JOIN);
     Machine other = begin("laptop", JOIN);
 
     assertThat(open.takeGuess(key("stranger").nodeId(), codes.now())).isPresent();
@@ -311,7 +311,7 @@ final class PairingTest {
 
   @Test
   void anAbandonedAttemptLeavesTheCodeOpen() throws Exception {
-    var unused = begin("stranger", wrongCode(), JOIN, address);
+    var _ = begin("stranger", wrongCode(), JOIN, address);
 
     assertThat(begin("laptop", JOIN).finish().token().getMesh()).isEqualTo(mesh);
   }
@@ -494,7 +494,7 @@ final class PairingTest {
   @Test
   void aNodeKeepsOnlyItsNewestCodes() {
     for (int i = 0; i < PairingCodes.MAX_CODES; i++) {
-      var unused = codes.create(open.offer);
+      var _ = codes.create(open.offer);
     }
 
     assertThat(codes.find(open.code.id()).filter(open::equals)).isEmpty();

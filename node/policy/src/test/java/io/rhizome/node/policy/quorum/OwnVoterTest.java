@@ -56,7 +56,7 @@ class OwnVoterTest implements PolicySource, PolicyVerifier {
     FollowerPolicyStore.saveCopy(copy, List.of(node(2)), version(3));
     store = new FollowerPolicyStore(this, copy, time, time::nanoTime, new Random(1));
     voter = new VirtualVoter(directory, "", node(1), new TreeSet<>(List.of(node(2))));
-    var unused = store.follow(node(1), voter);
+    var _ = store.follow(node(1), voter);
     time.pass(SOON);
     assertThat(store.status().role())
         .as("while its voter is behind")
@@ -127,7 +127,7 @@ class OwnVoterTest implements PolicySource, PolicyVerifier {
   @Test
   void watchersGetEachVersionOnceWhileTheSourceChanges() {
     List<Long> seen = new ArrayList<>();
-    var unused = store.watch(5, PolicyWatcher.onChange(() -> seen.add(store.snapshot().version())));
+    var _ = store.watch(5, PolicyWatcher.onChange(() -> seen.add(store.snapshot().version())));
     elsewhere = 8;
     voter.stopped = true;
     check();
@@ -171,7 +171,7 @@ class OwnVoterTest implements PolicySource, PolicyVerifier {
   @Test
   void savesAStateBeforeWatchersSeeIt() {
     List<Long> saved = new ArrayList<>();
-    var unused = store.watch(5, PolicyWatcher.onChange(() -> saved.add(savedVersion())));
+    var _ = store.watch(5, PolicyWatcher.onChange(() -> saved.add(savedVersion())));
 
     commit(8);
 
@@ -188,7 +188,7 @@ class OwnVoterTest implements PolicySource, PolicyVerifier {
 
   @Test
   void ignoresItsVoterAfterARestartWithAnOlderState() {
-    var unused = store.restart(List.of(node(2)), shown -> version(4));
+    var _ = store.restart(List.of(node(2)), shown -> version(4));
     commit(8);
 
     assertThat(store.snapshot().version()).isEqualTo(4);

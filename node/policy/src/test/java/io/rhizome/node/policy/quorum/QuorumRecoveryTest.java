@@ -95,7 +95,7 @@ class QuorumRecoveryTest {
             assertThat(next.member.store().status().voters()).contains(SELF);
             assertThat(next.member.store().snapshot().version()).isEqualTo(7);
             assertThat(next.member.voterEpoch()).isEmpty();
-            var unused = order(next, ORDER);
+            var _ = order(next, ORDER);
             next.time.pass(SOON);
           }
           goesOnAlone(next, ORDER);
@@ -179,7 +179,7 @@ class QuorumRecoveryTest {
   void aDamagedImageIsSetAsideAndTheOrderCanBeRetried() throws IOException {
     VirtualMember killed = restart();
     killed.time.killAfter(2); // The order is declared, and nothing else is done.
-    var unused = order(killed, ORDER);
+    var _ = order(killed, ORDER);
     killed.time.pass(SOON);
     assertThat(killed.epochs.current()).contains(ORDER);
     Files.writeString(directory.resolve("policy/recovering-1"), "damaged");
@@ -210,7 +210,7 @@ class QuorumRecoveryTest {
   @Test
   void anOrderInterruptedBeforeItsEpochIsDeclaredOpensNoVoter() throws IOException {
     VirtualMember first = restart();
-    var unused = order(first, ORDER);
+    var _ = order(first, ORDER);
     first.time.pass(SOON);
     FileTrees.delete(raft); // The voter was replaced meanwhile.
     VirtualMember killed = restart();
@@ -227,7 +227,7 @@ class QuorumRecoveryTest {
   @Test
   void resignsIfAnotherNodeBeginsANewerEpochDuringRecovery() throws IOException {
     VirtualMember run = restart();
-    var unused = order(run, ORDER);
+    var _ = order(run, ORDER);
     run.time.execute(() -> run.epochs.learnEpoch(epoch(2, 2)));
     run.time.pass(SOON);
     assertThat(run.member.store().status().role()).isEqualTo(Role.FOLLOWER);

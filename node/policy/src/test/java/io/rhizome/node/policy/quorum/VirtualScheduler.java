@@ -115,7 +115,7 @@ final class VirtualScheduler extends AbstractExecutorService implements Schedule
 
   @Override
   public void execute(Runnable body) {
-    var unused = add(Executors.callable(body), 0, 0);
+    var _ = add(Executors.callable(body), 0, 0);
   }
 
   @Override

@@ -78,7 +78,7 @@ class VoterReplayTest {
           restarted.time.pass(SOON);
           servedDuringWatcher.add(serves.isDone());
         };
-    var unused = restarted.member.store().watch(7, PolicyWatcher.onChange(slowWatcher));
+    var _ = restarted.member.store().watch(7, PolicyWatcher.onChange(slowWatcher));
 
     restarted.time.pass(SOON);
     copyThread.pass(SOON);

@@ -93,7 +93,7 @@ final class InMemoryVoterNetwork implements AutoCloseable {
         answer.completeExceptionally(new ConnectException(to.shortName() + " is not there"));
         return;
       }
-      var unused =
+      var _ =
           handler
               .handle(from, subject, body)
               .whenComplete((got, error) -> answer(from, to, answer, got, error));

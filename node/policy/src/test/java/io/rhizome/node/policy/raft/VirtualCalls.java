@@ -51,7 +51,7 @@ public final class VirtualCalls {
     VirtualWorld world = VirtualWorld.current();
     VirtualWorld.Incarnation process = world.process();
     return command -> {
-      var unused =
+      var _ =
           world.at(
               world.nowNanos() + unit.toNanos(delay),
               process,

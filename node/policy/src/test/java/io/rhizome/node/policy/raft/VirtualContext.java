@@ -26,7 +26,7 @@ public final class VirtualContext extends AbstractThreadContext {
   @Override
   public void execute(Runnable command) {
     lastNanos = Math.max(lastNanos, world.nowNanos() + world.jitterNanos());
-    var unused = world.at(lastNanos, process, this, () -> run(command));
+    var _ = world.at(lastNanos, process, this, () -> run(command));
   }
 
   private void run(Runnable command) {
@@ -66,8 +66,7 @@ public final class VirtualContext extends AbstractThreadContext {
     }
 
     void next(Duration delay) {
-      var unused =
-          world.at(world.nowNanos() + delay.toNanos(), process, VirtualContext.this, this::run);
+      var _ = world.at(world.nowNanos() + delay.toNanos(), process, VirtualContext.this, this::run);
     }
 
     private void run() {

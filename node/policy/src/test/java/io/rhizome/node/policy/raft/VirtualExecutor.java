@@ -23,7 +23,7 @@ final class VirtualExecutor extends AbstractExecutorService implements Scheduled
 
   @Override
   public void execute(Runnable command) {
-    var unused = world.at(world.nowNanos() + world.jitterNanos(), process, null, command);
+    var _ = world.at(world.nowNanos() + world.jitterNanos(), process, null, command);
   }
 
   @Override
@@ -41,7 +41,7 @@ final class VirtualExecutor extends AbstractExecutorService implements Scheduled
   public <V> ScheduledFuture<V> schedule(Callable<V> command, long delay, TimeUnit unit) {
     long atNanos = world.nowNanos() + unit.toNanos(delay);
     Once<V> once = new Once<>(command, atNanos);
-    var unused = world.at(atNanos, process, null, once);
+    var _ = world.at(atNanos, process, null, once);
     return once;
   }
 
@@ -96,7 +96,7 @@ final class VirtualExecutor extends AbstractExecutorService implements Scheduled
 
     void after(long nanos) {
       atNanos = world.nowNanos() + nanos;
-      var unused = world.at(atNanos, process, null, this::turn);
+      var _ = world.at(atNanos, process, null, this::turn);
     }
 
     private void turn() {

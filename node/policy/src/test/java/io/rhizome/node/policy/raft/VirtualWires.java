@@ -149,7 +149,7 @@ final class VirtualWires {
       byte[] body,
       long timeoutNanos) {
     CompletableFuture<byte[]> answer = new CompletableFuture<>();
-    var unused =
+    var _ =
         world.at(
             world.nowNanos() + timeoutNanos,
             caller,
@@ -180,7 +180,7 @@ final class VirtualWires {
           () -> answer.completeExceptionally(new ConnectException(to + " is not there")));
       return;
     }
-    var unused =
+    var _ =
         world.at(
             world.nowNanos(),
             server.process,
@@ -198,7 +198,7 @@ final class VirtualWires {
       CompletableFuture<byte[]> answer) {
     world.note(subject);
     delivered.merge(subject, 1, Integer::sum);
-    var unused =
+    var _ =
         server
             .handler
             .handle(from, subject, body)
@@ -227,7 +227,7 @@ final class VirtualWires {
     if (stalled.contains(from) || stalled.contains(to)) {
       held.add(() -> send(from, to, owner, arrive));
     } else {
-      var unused = world.at(world.nowNanos() + delay.getAsLong(), owner, null, arrive);
+      var _ = world.at(world.nowNanos() + delay.getAsLong(), owner, null, arrive);
     }
   }
 }

@@ -196,7 +196,7 @@ class WalkedMesh {
         voter.process,
         null,
         () -> {
-          var unused =
+          var _ =
               voter
                   .store
                   .propose(proposal)

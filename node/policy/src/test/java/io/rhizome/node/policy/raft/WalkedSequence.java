@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy.raft;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyMachine;
 import io.rhizome.node.policy.PolicyRecord;
@@ -119,6 +120,7 @@ final class WalkedSequence {
     check(version == null, "%s is version %s, but its author is told %s", id, version, why);
   }
 
+  @FormatMethod
   static void check(boolean holds, String broken, @Nullable Object... arguments) {
     if (!holds) {
       throw new AssertionError(String.format(Locale.ROOT, broken, arguments));

@@ -89,7 +89,7 @@ final class WalkingVoter {
         process,
         null,
         () -> {
-          var unused =
+          var _ =
               store.watch(
                   watching.version(),
                   new PolicyWatcher() {

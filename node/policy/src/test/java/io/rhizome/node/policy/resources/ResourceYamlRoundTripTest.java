@@ -80,8 +80,13 @@ class ResourceYamlRoundTripTest {
   })
   void everyFormOfANumberGivesOneBodyThatVotersAccept(String written, String stored)
       throws PolicyException {
-    String yaml = "{kind: Site, name: a, spec: {tier: edge, region: eu, pricePerHour: %s}}";
-    ResourceDocument site = ResourceYaml.parse("f", yaml.formatted(written)).get(0);
+
+    ResourceDocument site =
+        ResourceYaml.parse(
+                "f",
+                "{kind: Site, name: a, spec: {tier: edge, region: eu, pricePerHour: %s}}"
+                    .formatted(written))
+            .get(0);
 
     assertThat(site.body()).contains("\"pricePerHour\":" + stored + ",");
     new ResourceRules().check(Change.put(site.key(), site.body(), Change.ABSENT));

@@ -31,7 +31,7 @@ class CertificateIssuerTest {
     Identity laptop = Identity.loadOrCreate(dir.resolve("node.key"));
     CertificateIssuer issuer = issuer(List.of(Roster.Entry.of("laptop", laptop, new TreeMap<>())));
     assertThat(issuer.issue(laptop.nodeId(), List.of("10.0.0.2"))).isEmpty();
-    var unused = MeshAuthority.loadOrCreate(dir);
+    var _ = MeshAuthority.loadOrCreate(dir);
 
     X509Certificate issued =
         new NodeCertificate(

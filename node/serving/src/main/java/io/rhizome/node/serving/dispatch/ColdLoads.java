@@ -201,7 +201,7 @@ final class ColdLoads {
 
   private void begin(Key key, Load load) {
     log.info("loading '{}' version {}, for which a request waits", key.model(), key.version());
-    var unused =
+    var _ =
         models
             .loadStored(key.model(), key.version())
             .whenComplete((loaded, failure) -> ended(key, load, loaded, failure));

@@ -129,7 +129,7 @@ public record InboundRequest(
   Cancellable withJpeg(
       Function<InboundRequest, Cancellable> attempt, Consumer<ServingError> onFailure) {
     DeferredCall call = new DeferredCall();
-    var unused =
+    var _ =
         Objects.requireNonNull(forModel().frame())
             .embedIn(forModel().message().bytes())
             .whenComplete((whole, failure) -> {

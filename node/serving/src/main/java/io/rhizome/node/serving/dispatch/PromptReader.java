@@ -90,23 +90,28 @@ public final class PromptReader {
       String member = "";
       do {
         JsonToken token = parser.nextToken();
-        if (token == JsonToken.FIELD_NAME) {
-          member = parser.currentName();
-          if (IGNORED.contains(member)) {
-            parser.nextToken();
-            parser.skipChildren();
+        switch (token) {
+          case JsonToken.FIELD_NAME -> {
+            member = parser.currentName();
+            if (IGNORED.contains(member)) {
+              parser.nextToken();
+              parser.skipChildren();
+            }
           }
-        } else if (token == JsonToken.VALUE_STRING) {
-          int from = start + offset(parser) + 1;
-          int to = closingQuote(body, from);
-          if (MEDIA.contains(member)) {
-            hasher.addMedia(body, from, to);
-          } else {
-            hasher.addText(body, from, to);
+          case JsonToken.VALUE_STRING -> {
+            int from = start + offset(parser) + 1;
+            int to = closingQuote(body, from);
+            if (MEDIA.contains(member)) {
+              hasher.addMedia(body, from, to);
+            } else {
+              hasher.addText(body, from, to);
+            }
           }
-        } else if (token == JsonToken.VALUE_NUMBER_INT) {
-          int from = start + offset(parser);
-          hasher.addText(body, from, from + parser.getTextLength());
+          case JsonToken.VALUE_NUMBER_INT -> {
+            int from = start + offset(parser);
+            hasher.addText(body, from, from + parser.getTextLength());
+          }
+          default -> {}
         }
       } while (!parser.getParsingContext().inRoot());
     }

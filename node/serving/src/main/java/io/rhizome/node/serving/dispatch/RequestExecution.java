@@ -147,7 +147,7 @@ abstract class RequestExecution implements DispatchDriver.Port, StreamHandle {
           joined.cancel(false);
           hold.close();
         };
-    var unused =
+    var _ =
         joined.whenComplete(
             (answer, failure) -> context.execute(() -> onPartsEnded(answer, failure)));
   }

@@ -53,6 +53,7 @@ import io.rhizome.scheduler.share.SharePlan;
 import io.rhizome.store.Manifest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -519,7 +520,7 @@ public final class Serving {
     }
     List<Residency> all = new ArrayList<>(models.resident());
     all.addAll(attached);
-    return all;
+    return Collections.unmodifiableList(all);
   }
 
   ServingContext context() {

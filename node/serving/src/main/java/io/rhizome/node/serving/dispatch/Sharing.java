@@ -150,7 +150,7 @@ final class Sharing {
       CompletableFuture<RowsResponse> result = new CompletableFuture<>();
       InFlightBytes.Hold hold = serving.inFlightBytes().hold();
       execution.awaitParts(result, hold);
-      var unused =
+      var _ =
           reading
               .thenAccept(rows ->
                   rows.ifPresentOrElse(

@@ -130,6 +130,7 @@ public record EngineRequest(String method, String path, Map<String, String> head
   }
 
   /** Returns whether an edit of a request left its body alone, and so took no memory. */
+  @SuppressWarnings("ReferenceEquality") // Only the same instance counts.
   public boolean sharesBodyWith(EngineRequest other) {
     return body == other.body;
   }

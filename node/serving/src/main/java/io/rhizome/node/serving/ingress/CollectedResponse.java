@@ -54,7 +54,7 @@ final class CollectedResponse implements ResponseListener {
 
   /** Sends the response that is made from the body, or its failure, and releases the memory. */
   void respondWith(CompletableFuture<ModelInferResponse> response, ResponseListener listener) {
-    var unused =
+    var _ =
         response.whenComplete((made, failure) -> {
           hold.release();
           if (failure == null) {

@@ -109,7 +109,7 @@ public final class Ingress {
     stats.setCaller(caller, Priority.STANDARD);
     stats.setArrival(arrival);
     stats.end(error, nowNanos);
-    var unused = parts.serving().counters().add(stats);
+    var _ = parts.serving().counters().add(stats);
     return error;
   }
 

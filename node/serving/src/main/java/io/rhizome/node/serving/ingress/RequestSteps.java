@@ -76,7 +76,7 @@ final class RequestSteps {
   }
 
   private void scheduleAfter(CompletableFuture<?> lookup, Step[] steps, int index) {
-    var unused =
+    var _ =
         lookup.whenComplete((done, failure) -> {
           if (failure == null) {
             schedule(steps, index);

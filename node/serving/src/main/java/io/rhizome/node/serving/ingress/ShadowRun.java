@@ -115,7 +115,7 @@ final class ShadowRun implements ResponseListener.Unary {
             parts.runtime().nanos() + parts.defaultTimeoutNanos(),
             inbound.timers(),
             null);
-    var unused = parts.serving().serveUncounted(second, new OtherResponse(answer));
+    var _ = parts.serving().serveUncounted(second, new OtherResponse(answer));
   }
 
   /** Runs a step off the thread that answers clients. */

@@ -75,7 +75,7 @@ final class TruncationGuard implements ResponseListener.Unary {
   private void judge(ModelInferResponse response, SortedSet<Integer> cut, RequestTiming timing)
       throws MalformedException {
     Optional<Boolean> asked = Truncation.permissionOf(inbound.forModel().message().parse());
-    var unused =
+    var _ =
         findPermission(asked, response)
             .whenComplete((permitted, failure) -> {
               if (failure != null) {

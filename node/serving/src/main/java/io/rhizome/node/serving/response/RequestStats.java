@@ -204,7 +204,7 @@ public final class RequestStats {
 
   /** Calls a reader once the last chunk is recorded, or now if it is. Thread-safe. */
   public void whenStreamEnded(Consumer<RequestStats> reader) {
-    var unused = streamEnded.thenAccept(reader);
+    var _ = streamEnded.thenAccept(reader);
   }
 
   /** Ends the request; {@code failure} is null if it was answered. */

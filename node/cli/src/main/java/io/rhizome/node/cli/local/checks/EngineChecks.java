@@ -15,6 +15,7 @@ import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +53,7 @@ final class EngineChecks {
         .filter(url -> !urls.contains(url) && listsModels(url))
         .forEachOrdered(url -> results.add(CheckResult.ok(CHECK, url + ANSWERS)));
     if (!results.isEmpty()) {
-      return results;
+      return Collections.unmodifiableList(results);
     }
     return List.of(
         searched.isEmpty()

@@ -77,7 +77,7 @@ final class BodyOfUnknownLength implements Subscriber<HttpObject> {
       response.complete(sender.send(out, null));
     }
     if (out.tryWrite(part)) {
-      var unused = out.whenConsumed().thenRun(() -> source.request(1));
+      var _ = out.whenConsumed().thenRun(() -> source.request(1));
     } else {
       source.cancel();
     }

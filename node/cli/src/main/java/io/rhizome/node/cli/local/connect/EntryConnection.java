@@ -43,7 +43,7 @@ final class EntryConnection {
 
         @Override
         public void close(EntryConnection connection) {
-          var unused = connection.factory.closeAsync();
+          var _ = connection.factory.closeAsync();
         }
       };
 

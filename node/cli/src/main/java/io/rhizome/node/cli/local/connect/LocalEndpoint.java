@@ -93,7 +93,7 @@ final class LocalEndpoint implements AutoCloseable {
       return PassedRequest.send(entries, keptBytes, ctx, request, null);
     }
     AtomicLong held = new AtomicLong();
-    var unused = ctx.log().whenComplete().thenRun(() -> bufferedBytes.addAndGet(-held.get()));
+    var _ = ctx.log().whenComplete().thenRun(() -> bufferedBytes.addAndGet(-held.get()));
     if (length >= 0 && !reserve(held, length)) {
       return PassedRequest.send(entries, keptBytes, ctx, request, null);
     }
@@ -126,6 +126,6 @@ final class LocalEndpoint implements AutoCloseable {
 
   @Override
   public void close() {
-    var unused = server.closeAsync();
+    var _ = server.closeAsync();
   }
 }

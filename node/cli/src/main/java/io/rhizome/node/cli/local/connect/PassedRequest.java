@@ -128,7 +128,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
       byte @Nullable [] body) {
     PassedRequest passed = new PassedRequest(keptBytes, ctx, request, body);
     Runnable cancel = RoamingRequest.start(entries, passed);
-    var unused = ctx.log().whenComplete().thenRun(cancel).thenRun(passed::forget);
+    var _ = ctx.log().whenComplete().thenRun(cancel).thenRun(passed::forget);
     return HttpResponse.of(passed.response);
   }
 
@@ -173,7 +173,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
             : HttpRequest.of(headers.build(), HttpData.wrap(bytes));
     CompletableFuture<HttpResponse> started = new CompletableFuture<>();
     attempt.cancelWith(() -> {
-      var unused = started.thenAccept(HttpResponse::abort);
+      var _ = started.thenAccept(HttpResponse::abort);
     });
     // Armeria forbids a call within the context of another request, in which this may run.
     ctx.eventLoop()
@@ -243,7 +243,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
     byte[] remainder = text.remainder();
     if (remainder.length == 0 || answer.tryWrite(HttpData.wrap(remainder))) {
       if (trailers != null) {
-        var unused = answer.tryWrite(trailers);
+        var _ = answer.tryWrite(trailers);
       }
       answer.close();
     }
@@ -318,7 +318,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
         if (kept == null || rest == null) {
           answering = this;
           if (kept != null) {
-            var unused = kept.begin(headers.status().code(), named);
+            var _ = kept.begin(headers.status().code(), named);
           }
           response.complete(answer);
           pass(withOwnTime(headers).set(ENTRY, attempt.entry().toString()).build());
@@ -370,7 +370,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
 
     private void pass(HttpObject piece) {
       if (answer.tryWrite(piece)) {
-        var unused = answer.whenConsumed().thenRun(this::requestNext);
+        var _ = answer.whenConsumed().thenRun(this::requestNext);
       }
     }
 
@@ -393,7 +393,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
       if (heldHeaders != null) {
         offer(heldHeaders);
       }
-      var unused =
+      var _ =
           delivered.thenRun(() -> {
             attempt.onComplete();
             end();

@@ -99,7 +99,7 @@ final class Agreement {
       return dot(right, given) / Math.sqrt(dot(right, right) * dot(given, given)) >= MIN_COSINE;
     }
     rules.put(name, "an error of at most " + MAX_ERROR + " standard deviations");
-    Spread spread = spreads.computeIfAbsent(name, unused -> new Spread());
+    Spread spread = spreads.computeIfAbsent(name, _ -> new Spread());
     own.put(spread, spread.add(original.shape(), right, given));
     return true;
   }

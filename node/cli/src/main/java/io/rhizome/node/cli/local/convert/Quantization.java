@@ -124,7 +124,7 @@ public final class Quantization {
       for (Sample sample : calibration) {
         List<Tensor> request = sample.requestFor(model);
         // A task takes only requests that the executor has checked.
-        var unused = answer(trial, sample, request);
+        var _ = answer(trial, sample, request);
         boolean isEncoded = request.get(0).datatype() == Datatype.BYTES;
         Samples.write(sample, task != null && isEncoded ? prepare(task, request) : request, folder);
       }

@@ -35,7 +35,7 @@ final class ClientChecks {
 
   private static CheckResult mesh() {
     try (NodeClient client = new NodeOption().connect()) {
-      var unused =
+      var _ =
           EntryServiceGrpc.newBlockingStub(client.channel())
               .withDeadlineAfter(10, TimeUnit.SECONDS)
               .listEntries(

@@ -106,7 +106,7 @@ public final class DoctorCommand implements Callable<Integer> {
       List<String> log = new ArrayList<>();
       if (json || reportFile != null) {
         try {
-          var unused =
+          var _ =
               node.readLog(
                   ReadLogRequest.newBuilder().setLines(BugReport.LOG_LINES).build(),
                   message -> {

@@ -35,6 +35,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.UnresolvedAddressException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -143,7 +144,7 @@ final class PeerChecks implements AutoCloseable {
     } else {
       results.addAll(askPeers(key, reached, own, running));
     }
-    return results;
+    return Collections.unmodifiableList(results);
   }
 
   private Endpoint advertised(StateDirectory state) {

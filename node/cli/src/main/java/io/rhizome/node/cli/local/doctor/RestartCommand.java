@@ -59,7 +59,7 @@ public final class RestartCommand implements Callable<Integer> {
             ? awaitStatus(client, LIMIT, any -> true)
             : client.admin().status(StatusRequest.getDefaultInstance());
     long askedNanos = System.nanoTime();
-    var unused =
+    var _ =
         client
             .support(operator)
             .withDeadlineAfter(CALL_LIMIT.toSeconds(), TimeUnit.SECONDS)

@@ -180,7 +180,7 @@ final class GpuSetupCommand implements Callable<Integer> {
 
   private int save(boolean cuda, Path folder) throws IOException, InterruptedException {
     SetupPlan plan = plan(cuda, options.formats());
-    var unused = announce(plan, plan.libraries(), folder);
+    var _ = announce(plan, plan.libraries(), folder);
     if (!dryRun) {
       confirm();
       var files = ArchiveSource.ofRegistries(folder, PythonFetcher.ON_PATH).get(plan.downloads());

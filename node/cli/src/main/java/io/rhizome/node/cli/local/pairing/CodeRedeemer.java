@@ -95,7 +95,7 @@ public record CodeRedeemer(PairingCode code, @Nullable Endpoint address) {
             return;
           }
           silent.add(node);
-          var unused =
+          var _ =
               client
                   .begin(node)
                   .whenComplete((begun, failure) -> {

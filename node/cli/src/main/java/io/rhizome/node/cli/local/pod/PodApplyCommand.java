@@ -37,7 +37,7 @@ final class PodApplyCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     if (file != null) {
       // Reports a mistake in the documents before the wait.
-      var unused = ResourceFiles.read(file);
+      var _ = ResourceFiles.read(file);
     }
     try (ReleaseOperator operator =
         ReleaseOperator.open(

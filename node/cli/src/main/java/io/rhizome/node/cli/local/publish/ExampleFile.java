@@ -21,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /** Reads the file of {@code --example}: an inference request, and optionally its answer. */
@@ -71,7 +72,7 @@ final class ExampleFile {
               output.getShapeList(),
               answer.getRawOutputContents(i).asReadOnlyByteBuffer()));
     }
-    return tensors;
+    return Collections.unmodifiableList(tensors);
   }
 
   private static ConfigException tooLarge(Path given) {

@@ -109,7 +109,7 @@ final class ModelPublisher {
     if (dryRun) {
       return 0;
     }
-    var unused = target.node.operator.load();
+    var _ = target.node.operator.load();
     return findNewest(name, new AtomicLong(), err);
   }
 

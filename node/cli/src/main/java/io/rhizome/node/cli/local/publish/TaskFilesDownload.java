@@ -38,7 +38,7 @@ final class TaskFilesDownload {
     if (!missing.isEmpty() && !snapshot.convertedFrom().isEmpty()) {
       try {
         HubReference original = HubReference.parse("hf://" + snapshot.convertedFrom());
-        var unused = fetch(hub.list(original), missing);
+        var _ = fetch(hub.list(original), missing);
       } catch (HubException | IllegalArgumentException e) {
         err.println("the original of this model cannot be read: " + e.getMessage());
       }

@@ -57,7 +57,7 @@ final class ConfigCheckCommand implements Callable<Integer> {
     try {
       DiskSeal seal = NodeSealing.key(config, System.getenv());
       StateDirectory policy = NodeSealing.inspectFiles(config.data(), seal).in("policy");
-      var unused =
+      var _ =
           InitialEnrollments.load(
               new EnrollmentFile(policy),
               PolicyCopyFile.copyIn(policy),

@@ -76,7 +76,7 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
               new NewMeshFiles.Ports(ports.api(), ports.http(), ports.mesh(), FreePorts.STEP));
       files.write(index -> name, furtherOperators);
       files.addDefaultPlacement();
-      var unused = MeshAuthority.create(draft.directory(), scope(flags));
+      var _ = MeshAuthority.create(draft.directory(), scope(flags));
       DurableFiles.replacePrivate(
           draft.settings(),
           new NodeYaml(

@@ -211,7 +211,7 @@ public final class JoinCommand implements Callable<Integer> {
       throw new ConfigException(
           "a code gives no labels; omit --label, or join with a token: `rhizome token create --label`");
     }
-    var unused = advertisedHost();
+    var _ = advertisedHost();
     if (service) {
       machine.requireService();
     }

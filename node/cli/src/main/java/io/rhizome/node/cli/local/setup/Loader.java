@@ -92,7 +92,7 @@ record Loader(Program program, ReleaseDirectory releases, List<String> arguments
           ConfigReport.readCopy(settings, settings, System.getenv(), new TreeMap<>(flags)).config();
       PrivateDirectory.create(releases.path());
       // As at any start, a package that the owner has installed takes over.
-      var unused = releases.overrides(program.installation());
+      var _ = releases.overrides(program.installation());
       log.info("restarting, because an operator asks for it");
       return Optional.empty();
     } catch (ConfigException e) {

@@ -127,7 +127,7 @@ final class LocalNode implements AutoCloseable {
       // In this process, the node would write files that the unit's user cannot read.
       unit.get().systemctl("start", unit.get().name());
       try (NodeClient client = HealthCommand.local(config)) {
-        var unused = await(START_LIMIT, () -> HealthCommand.isServing(client));
+        var _ = await(START_LIMIT, () -> HealthCommand.isServing(client));
       }
     } else {
       inProcess = Node.start(config);

@@ -22,7 +22,7 @@ public final class NestedCommand {
             .parseArgs(arguments.toArray(String[]::new))
             .asCommandLineList();
     Callable<?> last = parsed.get(parsed.size() - 1).getCommand();
-    var unused = last.call();
+    var _ = last.call();
     return out.toString();
   }
 }

@@ -44,7 +44,7 @@ final class NodeStop {
   void stopForRestart() throws InterruptedException, ExecutionException {
     new Thread(stop, "rhizome-switch").start();
     try {
-      var unused = stop.get(DRAIN_LIMIT.plus(STOP_GRACE).toSeconds(), TimeUnit.SECONDS);
+      var _ = stop.get(DRAIN_LIMIT.plus(STOP_GRACE).toSeconds(), TimeUnit.SECONDS);
     } catch (TimeoutException e) {
       log.error("shutdown timed out; starting the other release anyway");
     }
@@ -78,7 +78,7 @@ final class NodeStop {
   /** Runs as the shutdown hook; a signal would otherwise end the process with 128 + its number. */
   private void stopAndHalt() {
     try {
-      var unused = opened.get(OPEN_LIMIT.toSeconds(), TimeUnit.SECONDS);
+      var _ = opened.get(OPEN_LIMIT.toSeconds(), TimeUnit.SECONDS);
     } catch (InterruptedException | ExecutionException | TimeoutException e) {
       log.warn("stopping without a drain, because the start has not ended");
       NativeExit.skipDestructors();

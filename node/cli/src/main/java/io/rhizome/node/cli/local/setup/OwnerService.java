@@ -56,7 +56,7 @@ record OwnerService(String name, boolean root, Map<String, String> environment) 
           "run this without sudo: the service runs as you, so that your commands find the node and its keys");
     }
     try {
-      var unused = unit().property("LoadState");
+      var _ = unit().property("LoadState");
     } catch (IOException e) {
       throw new ConfigException(
           "--service needs your own systemd manager; log in as this user directly, not by su: "

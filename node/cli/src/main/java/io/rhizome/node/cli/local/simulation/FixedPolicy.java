@@ -17,7 +17,6 @@ import io.rhizome.node.policy.resources.ResourceDocument;
 import io.rhizome.node.policy.resources.RouterSpec;
 import io.rhizome.node.policy.sites.SiteSpecs;
 import io.rhizome.scheduler.LinkState;
-import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.scheduler.routers.Routers;
 import io.rhizome.simulator.mesh.NodePolicy;
@@ -62,7 +61,7 @@ final class FixedPolicy implements SimulatedPolicy {
       try {
         RouterSpec router = RouterSpec.of(JSON.readTree(route.body()));
         if (!router.name().isEmpty()) {
-          Router unused = routers.create(router.name(), router.parameters());
+          var _ = routers.create(router.name(), router.parameters());
         }
       } catch (JsonProcessingException | IllegalArgumentException e) {
         throw new InputException(route.key() + ": " + e.getMessage(), e);
@@ -116,7 +115,7 @@ final class FixedPolicy implements SimulatedPolicy {
     return new DaemonRules(new ReadOnlyStore(snapshot), routers, host);
   }
 
-  private record ReadOnlyStore(@Override PolicySnapshot snapshot) implements PolicyStore {
+  private record ReadOnlyStore(PolicySnapshot snapshot) implements PolicyStore {
     @Override
     public CompletionStage<Long> propose(Proposal proposal) {
       throw new UnsupportedOperationException("simulated policy does not change");

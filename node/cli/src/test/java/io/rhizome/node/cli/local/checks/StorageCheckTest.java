@@ -25,7 +25,7 @@ class StorageCheckTest {
   @BeforeEach
   void sealTheNodesKey() throws IOException {
     Files.writeString(key(), "k".repeat(32));
-    var unused = Identity.loadOrCreate(home.resolve("identity/node.key"), DiskSeal.load(key()));
+    var _ = Identity.loadOrCreate(home.resolve("identity/node.key"), DiskSeal.load(key()));
   }
 
   @Test

@@ -144,6 +144,6 @@ final class FakeEntry implements AutoCloseable {
   @Override
   public void close() {
     grpc.shutdownNow();
-    var unused = http.closeAsync();
+    var _ = http.closeAsync();
   }
 }

@@ -112,7 +112,7 @@ final class RoamingTest {
       HttpResponseWriter out = HttpResponse.streaming();
       out.write(ResponseHeaders.builder(HttpStatus.OK).contentLength(8).build());
       out.write(HttpData.ofUtf8("half"));
-      var unused = out.whenConsumed().thenRun(() -> disconnect(ctx));
+      var _ = out.whenConsumed().thenRun(() -> disconnect(ctx));
       return out;
     }
     if (request.path().equals(busyAtPath.get())) {
@@ -130,7 +130,7 @@ final class RoamingTest {
       return HttpResponse.of(HttpStatus.OK, MediaType.JAVASCRIPT_UTF_8, "run()");
     }
     if (request.path().equals("/endless")) {
-      var unused = ctx.log().whenComplete().thenRun(() -> cancelled.set(true));
+      var _ = ctx.log().whenComplete().thenRun(() -> cancelled.set(true));
       return HttpResponse.streaming();
     }
     if (request.path().startsWith("/v1/jobs/") && !request.path().endsWith("/" + at.site)) {
@@ -140,7 +140,7 @@ final class RoamingTest {
   }
 
   private static void disconnect(ServiceRequestContext ctx) {
-    var unused = ctx.log().partial().channel().close();
+    var _ = ctx.log().partial().channel().close();
   }
 
   /** Sends a token and half an event, and is lost. A request for the rest gets the end. */
@@ -154,7 +154,7 @@ final class RoamingTest {
       out.close();
     } else {
       out.write(HttpData.ofUtf8(TOKEN + "data: {"));
-      var unused = out.whenConsumed().thenRun(() -> disconnect(ctx));
+      var _ = out.whenConsumed().thenRun(() -> disconnect(ctx));
     }
     return out;
   }

@@ -26,13 +26,14 @@ class QuantizationTest {
   private final List<String> said = new ArrayList<>();
 
   private Draft quantizeTo(Path result) throws Exception {
-    String request =
-        "{\"inputs\":[{\"name\":\"pixels\",\"datatype\":\"FP32\",\"shape\":[1,1,8,8],\"data\":%s}]}";
+
     Path file =
         Files.write(
             folder.resolve("samples.jsonl"),
             IntStream.range(0, 21)
-                .mapToObj(i -> request.formatted(Collections.nCopies(64, i / 20.0)))
+                .mapToObj(i ->
+                    "{\"inputs\":[{\"name\":\"pixels\",\"datatype\":\"FP32\",\"shape\":[1,1,8,8],\"data\":%s}]}"
+                        .formatted(Collections.nCopies(64, i / 20.0)))
                 .toList());
     ModelBundle model = ModelBundle.onnx(DIGITS);
     Manifest manifest =

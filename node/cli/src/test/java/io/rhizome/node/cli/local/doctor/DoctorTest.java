@@ -74,7 +74,7 @@ class DoctorTest {
 
   @Test
   void failsBehindACaptivePortal() throws IOException {
-    var unused =
+    var _ =
         Identity.loadOrCreate(Files.createDirectory(dir.resolve("identity")).resolve("node.key"));
     try (ServerSocket portal = new ServerSocket(0, 9, InetAddress.getLoopbackAddress())) {
       new Thread(() -> redirectAll(portal)).start();

@@ -90,7 +90,7 @@ final class PodPrepareCommandTest {
 
   @Test
   void anAuthorityWithAScopeCertifiesOnlyTheHostsWithinIt() throws Exception {
-    var unused = MeshAuthority.create(dir, NameScope.of(List.of("in.example")));
+    var _ = MeshAuthority.create(dir, NameScope.of(List.of("in.example")));
     found();
 
     prepare("mesh-0", "--certificate-host=in.example", "--certificate-host=out.example");
@@ -104,7 +104,7 @@ final class PodPrepareCommandTest {
 
   @Test
   void theFirstPodsRenewTheHostsOfAPodThatStartsBeforeThem() throws Exception {
-    var unused = MeshAuthority.create(dir, NameScope.of(List.of()));
+    var _ = MeshAuthority.create(dir, NameScope.of(List.of()));
     found();
     prepare("mesh-0");
     assertThat(renewers()).containsExactly(derive("main-mesh-1", 0), derive("main-mesh-2", 0));

@@ -68,11 +68,13 @@ class ModelImportTest {
   }
 
   private Path archive(String handler, Path model) throws IOException {
-    String manifest =
-        "{\"model\":{\"modelName\":\"net\",\"modelVersion\":\"3.0\",\"serializedFile\":\"m.pt\",\"handler\":\"%s\"}}";
+
     Map<String, byte[]> entries =
         Map.of(
-            "MAR-INF/MANIFEST.json", manifest.formatted(handler).getBytes(StandardCharsets.UTF_8),
+            "MAR-INF/MANIFEST.json",
+                "{\"model\":{\"modelName\":\"net\",\"modelVersion\":\"3.0\",\"serializedFile\":\"m.pt\",\"handler\":\"%s\"}}"
+                    .formatted(handler)
+                    .getBytes(StandardCharsets.UTF_8),
             "index_to_name.json",
                 "{\"0\":[\"n01\",\"cat\"],\"1\":\"dog\"}".getBytes(StandardCharsets.UTF_8),
             "m.pt", Files.readAllBytes(model));

@@ -49,7 +49,7 @@ final class NodeRemainsTest {
     Path node = node("rhizome.yaml");
     assertThat(others.service()).contains(node);
 
-    var unused = NodeRemains.setAside(node);
+    var _ = NodeRemains.setAside(node);
 
     assertThat(others.service()).isEmpty();
   }

@@ -65,7 +65,7 @@ class DropResultsTest {
 
   @Test
   void bytesThatCrossAfterTheDeadlineAreLate() throws IOException {
-    var unused =
+    var _ =
         run(
             """
             duration: 20s
@@ -84,7 +84,7 @@ class DropResultsTest {
 
   @Test
   void countsTheLossesThatAreSentAgain() throws IOException {
-    var unused =
+    var _ =
         run(
             """
             duration: 100s
@@ -102,7 +102,7 @@ class DropResultsTest {
 
   @Test
   void recordsACrashWhileALostMessageWaitsForItsNextTry() throws IOException {
-    var unused =
+    var _ =
         run(
             """
             duration: 2s

@@ -218,7 +218,7 @@ class MeshRunTest {
     assertThat(run(workload + "models: [llama]").requests())
         .map(RequestResult::inputTokens)
         .containsExactly(800);
-    var unused = world(workload + "models: [{name: digits, service: 1ms}]");
+    var _ = world(workload + "models: [{name: digits, service: 1ms}]");
     assertThat(String.join("\n", told))
         .contains(
             "2 rows used, 1 cut (1 after the duration of 5 s)",

@@ -224,7 +224,7 @@ class NextHopTest {
                     return packets[-1]
             """);
 
-    var unused = runs(scenario.toString(), "--next-hop=" + router, "--csv=" + directory, "--json");
+    var _ = runs(scenario.toString(), "--next-hop=" + router, "--csv=" + directory, "--json");
 
     assertThat(
             ResultTable.read(directory.resolve("requests.csv")).stream()

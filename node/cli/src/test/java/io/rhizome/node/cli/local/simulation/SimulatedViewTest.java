@@ -111,11 +111,11 @@ class SimulatedViewTest {
     if (scenario instanceof MeshScenario) {
       MeshChoices choices =
           new MeshChoices(MeshChoices.BUILT_IN.routers(), () -> observer, policy -> policy);
-      var unused =
+      var _ =
           MeshRun.run(
               MeshFiles.load("test", "{" + fields + "}", note -> {}), 1, choices, share -> {});
     } else {
-      var unused = ((RoutingScenario) scenario).trial().run(1, (mesh, node) -> observer);
+      var _ = ((RoutingScenario) scenario).trial().run(1, (mesh, node) -> observer);
     }
     return observer;
   }

@@ -209,7 +209,7 @@ class CommandRelayTest {
 
   @Test
   void tellsAServiceThatItsCallWasRelayed() throws Exception {
-    var unused = onTarget(entryPort, entryPort).adminWithProof(operator).unloadModel(UNLOAD);
+    var _ = onTarget(entryPort, entryPort).adminWithProof(operator).unloadModel(UNLOAD);
 
     assertThat(target.unloadWasRelayed).isTrue();
     assertThat(RelayedCommands.isRelayedCall()).isFalse();

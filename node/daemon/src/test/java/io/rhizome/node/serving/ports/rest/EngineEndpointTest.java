@@ -129,7 +129,7 @@ class EngineEndpointTest {
   void passesAFormThatNamesAModel() throws Exception {
     String form =
         "--b\r\nContent-Disposition: form-data; name=model\r\n\r\nllama3.2-3b\r\n--b--\r\n";
-    var unused =
+    var _ =
         node.begin(
             node.to("/v1/audio/transcriptions")
                 .header("content-type", "multipart/form-data; boundary=b")

@@ -64,12 +64,13 @@ class ManyConnectionsTest {
   /** Sends the head of a request on a new connection. */
   private Socket begin(String key, String... headers) throws IOException {
     Socket socket = connect();
-    String head =
-        "POST %s HTTP/1.1\r\nHost: localhost\r\nx-api-key: %s\r\nContent-Length: %d\r\n%s\r\n";
+
     socket
         .getOutputStream()
         .write(
-            head.formatted(INFER, key, BODY.length(), String.join("", headers)).getBytes(US_ASCII));
+            "POST %s HTTP/1.1\r\nHost: localhost\r\nx-api-key: %s\r\nContent-Length: %d\r\n%s\r\n"
+                .formatted(INFER, key, BODY.length(), String.join("", headers))
+                .getBytes(US_ASCII));
     return socket;
   }
 

@@ -165,7 +165,7 @@ public final class DecisionsFeature implements Feature {
   }
 
   private void call(DecisionExchange.Call call) {
-    var unused =
+    var _ =
         peers
             .call(
                 call.peer(),
@@ -247,7 +247,7 @@ public final class DecisionsFeature implements Feature {
     public void exchange(
         ExchangeDecisionsRequest request, StreamObserver<ExchangeDecisionsResponse> observer) {
       NodeId caller = CallingPeer.KEY.get();
-      var unused =
+      var _ =
           driver
               .submit(() -> exchange.answer(caller, request))
               .thenCompose(answer -> decisions.saved().thenApply(done -> answer))

@@ -91,7 +91,7 @@ public final class TensorFeatures {
     int first = random.nextInt(rows) * width;
     if (strings) {
       for (int i = 0; i < first; i++) {
-        var unused = ByteStrings.next(data);
+        var _ = ByteStrings.next(data);
       }
       addString(tensor.name(), ByteStrings.next(data), output);
     } else {

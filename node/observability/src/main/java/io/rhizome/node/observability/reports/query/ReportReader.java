@@ -245,7 +245,7 @@ public record ReportReader(
    * @throws IllegalArgumentException for a bad span, or an unknown site or region
    */
   public CompletableFuture<EventAnswer> events(EventQuery asked) {
-    var unused = sitesOf(asked.hasSite(), asked.getSite(), asked.hasRegion(), asked.getRegion());
+    var _ = sitesOf(asked.hasSite(), asked.getSite(), asked.hasRegion(), asked.getRegion());
     ReportSpan.requireValid(asked.getFromMillis(), asked.getToMillis(), nowMillis);
     // The end leaves room for clocks that are a little ahead.
     long latest = nowMillis + Minutes.MILLIS;

@@ -100,12 +100,12 @@ final class DriftFeaturesTest {
 
   @Test
   void findsAnotherTopicInChatsWithoutKeepingAWord() throws Exception {
-    String chat =
-        "{\"messages\": [{\"content\": \"be brief\"}, {\"content\": [{\"type\": \"text\", \"text\": \"%s\"}]}]}";
+
     assertThat(
             moved((changed, sums) ->
                 EngineFeatures.addRequest(
-                    chat.formatted(
+                    "{\"messages\": [{\"content\": \"be brief\"}, {\"content\": [{\"type\": \"text\", \"text\": \"%s\"}]}]}"
+                        .formatted(
                             words("the", "my", "where", "is", changed ? "refunds" : "invoice"))
                         .getBytes(UTF_8),
                     sums)))

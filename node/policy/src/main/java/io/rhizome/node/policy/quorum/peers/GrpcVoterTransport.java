@@ -90,7 +90,7 @@ public final class GrpcVoterTransport implements VoterTransport {
   public void invite(NodeId node, SortedSet<NodeId> voters) {
     InviteRequest.Builder request = InviteRequest.newBuilder();
     voters.forEach(voter -> request.addVoters(ByteString.copyFrom(voter.bytes())));
-    var unused =
+    var _ =
         calls
             .call(
                 node,

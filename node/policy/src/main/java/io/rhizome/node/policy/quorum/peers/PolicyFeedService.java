@@ -67,7 +67,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
     this.epoch = epoch;
     this.pace = pace;
     this.atLeaf = atLeaf;
-    var unused =
+    var _ =
         thread.scheduleWithFixedDelay(
             streams::sendHeartbeats, REPEAT_MILLIS, REPEAT_MILLIS, TimeUnit.MILLISECONDS);
   }

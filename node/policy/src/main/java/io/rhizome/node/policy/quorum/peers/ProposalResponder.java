@@ -40,7 +40,7 @@ public final class ProposalResponder {
           Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
       return;
     }
-    var unused =
+    var _ =
         store
             .propose(proposal)
             .whenComplete((version, failure) -> {

@@ -34,7 +34,7 @@ public final class RaftService extends RaftServiceGrpc.RaftServiceImplBase {
 
   @Override
   public void call(RaftRequest request, StreamObserver<RaftResponse> observer) {
-    var unused =
+    var _ =
         transport
             .received(CallingPeer.KEY.get(), request.getSubject(), request.getBody().toByteArray())
             .whenComplete((body, failure) -> {

@@ -46,7 +46,7 @@ public final class VoterFailure {
 
   /** Runs the action when the voter stops. */
   public void onFailure(Runnable action) {
-    var unused = first.thenRun(action);
+    var _ = first.thenRun(action);
   }
 
   /** True if a disk or file system is the cause, which may work again later. */

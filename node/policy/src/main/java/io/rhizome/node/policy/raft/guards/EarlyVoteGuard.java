@@ -83,7 +83,7 @@ public final class EarlyVoteGuard implements RaftInterceptor {
 
     /** Votes like {@link #onVote}, without a role transition. */
     CompletableFuture<VoteResponse> vote(VoteRequest request) {
-      boolean unused = updateTermAndLeader(request.term(), null);
+      var _ = updateTermAndLeader(request.term(), null);
       return CompletableFuture.completedFuture(handleVote(request));
     }
   }

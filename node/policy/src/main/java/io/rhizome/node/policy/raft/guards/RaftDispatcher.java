@@ -83,6 +83,7 @@ public final class RaftDispatcher {
             this::invoke);
   }
 
+  @SuppressWarnings("ReferenceEquality") // Only the same instance counts.
   private @Nullable Object invoke(Object proxy, Method method, Object[] arguments) {
     String name = method.getName();
     if (name.endsWith("Handler")) {

@@ -71,7 +71,7 @@ public final class StaleEntryGuard implements RaftInterceptor {
             written = Math.max(written, raft.getLogWriter().getLastIndex());
             boolean mayReplace = request.prevLogIndex() < written;
             written = Math.max(written, request.prevLogIndex() + request.entries().size());
-            var unused = next.apply(request).whenComplete((r, e) -> pass(r, e, response));
+            var _ = next.apply(request).whenComplete((r, e) -> pass(r, e, response));
             if (mayReplace) {
               raft.getThreadContext().execute(this::resetReaders);
             }

@@ -15,7 +15,7 @@ public final class StepDownGuard implements RaftInterceptor {
     var append = dispatcher.remainingChain(RaftRpc.APPEND);
     dispatcher.onReceive(
         RaftRpc.CONFIGURE,
-        (request, next) -> append.apply(empty(request)).thenCompose(unused -> next.apply(request)));
+        (request, next) -> append.apply(empty(request)).thenCompose(_ -> next.apply(request)));
   }
 
   private static AppendRequest empty(ConfigureRequest request) {

@@ -59,11 +59,11 @@ final class RevocationService extends RevocationServiceGrpc.RevocationServiceImp
 
   /** Call it before {@link #merge}, after which this node may refuse the signer of the epoch. */
   void learnEpoch(ByteString epoch) {
-    var unused = epochs.learnEpoch(epoch.toByteArray());
+    var _ = epochs.learnEpoch(epoch.toByteArray());
   }
 
   void merge(List<ByteString> origins) {
-    int unused = revocations.merge(origins.stream().map(ByteString::toByteArray).toList());
+    int _ = revocations.merge(origins.stream().map(ByteString::toByteArray).toList());
   }
 
   CompareRevocationsResponse answer(CompareRevocationsRequest request) {

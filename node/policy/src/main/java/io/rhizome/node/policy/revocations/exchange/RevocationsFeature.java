@@ -180,7 +180,7 @@ public final class RevocationsFeature implements Feature {
 
   private void exchangeDue() {
     for (NodeId peer : schedule.takeDue(nanos())) {
-      var unused =
+      var _ =
           new RevocationExchange(service, new RemotePeer(peer))
               .run(bucketsFor(partners(membership.get()), peer))
               .whenComplete((done, failure) -> onExchangeEnd(peer, failure));
@@ -204,7 +204,7 @@ public final class RevocationsFeature implements Feature {
     } else if (commitDue && !committing && gaps.lacksRevocations() && nanos() - commitNanos >= 0) {
       commitDue = false;
       committing = true;
-      var unused = policy.commitMissing().thenAcceptAsync(this::onCommitEnd, driver);
+      var _ = policy.commitMissing().thenAcceptAsync(this::onCommitEnd, driver);
     }
   }
 

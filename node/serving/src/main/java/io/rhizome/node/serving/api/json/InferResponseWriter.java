@@ -157,7 +157,7 @@ public final class InferResponseWriter {
       throws IOException, MalformedException {
     InferResponseWriter writer = new InferResponseWriter(response, forms);
     while (writer.jsonBytes < 0) {
-      var unused = writer.next();
+      var _ = writer.next();
     }
     return writer.jsonBytes;
   }

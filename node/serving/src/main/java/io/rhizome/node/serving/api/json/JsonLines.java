@@ -135,7 +135,7 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
       return;
     }
     encoding = Encoding.UTF_8;
-    var unused = received.skip(received.startsWith(UTF_8_MARK) ? UTF_8_MARK.length : 0);
+    var _ = received.skip(received.startsWith(UTF_8_MARK) ? UTF_8_MARK.length : 0);
     split(received.readAllBytes());
   }
 

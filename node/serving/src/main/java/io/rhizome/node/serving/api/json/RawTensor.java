@@ -102,7 +102,7 @@ final class RawTensor {
 
   /** Ends the list of rows, and returns the lengths of all nested lists. */
   List<Long> endRows() {
-    var unused = lists.end();
+    var _ = lists.end();
     return lists.lengths();
   }
 

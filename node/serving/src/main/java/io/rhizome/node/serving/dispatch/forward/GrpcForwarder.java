@@ -170,7 +170,7 @@ public final class GrpcForwarder implements Forwarder {
     if (!answer.prompt().isEmpty()) {
       probe.setPrompt(PromptMessages.toMessage(answer.prompt()));
     }
-    var unused =
+    var _ =
         calls
             .call(
                 peer,

@@ -107,7 +107,7 @@ public final class SharedRun implements PartCall.Listener {
 
   /** Sends the first parts. */
   public void start() {
-    var unused = result.whenComplete((answer, failure) -> context.execute(this::stop));
+    var _ = result.whenComplete((answer, failure) -> context.execute(this::stop));
     context.execute(this::onTick);
   }
 

@@ -37,7 +37,7 @@ final class PlainOnLoopback implements InternalProtocolNegotiator.ProtocolNegoti
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
     return new ByteToMessageDecoder() {
-      /** gRPC's signal to start, which waits here until the protocol is known. */
+      // gRPC's signal to start, which waits here until the protocol is known.
       private @Nullable Object start;
 
       @Override

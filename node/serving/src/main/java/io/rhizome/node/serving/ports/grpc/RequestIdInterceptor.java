@@ -25,7 +25,7 @@ record RequestIdInterceptor(RequestIds ids) implements ServerInterceptor {
             super.sendHeaders(response);
           }
 
-          /** A call that fails at once has only trailers. */
+          // A call that fails at once has only trailers.
           @Override
           public void close(Status status, Metadata trailers) {
             trailers.put(RequestIds.KEY, id);

@@ -199,7 +199,7 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
               .build()
               .toByteArray();
       // Send the error even if the memory budget is exhausted.
-      boolean unused = stream.memory.grow(encoded.length);
+      var _ = stream.memory.grow(encoded.length);
       end(encoded);
     }
 

@@ -25,7 +25,7 @@ final class DisconnectWatcher implements HttpService {
   /** Returns the response of a future, and cancels the call if the client leaves before its end. */
   static HttpResponse cancelling(CompletableFuture<HttpResponse> answer, StreamHandle call) {
     HttpResponse response = HttpResponse.of(answer);
-    var unused =
+    var _ =
         response
             .whenComplete()
             .whenComplete((done, failure) -> {
@@ -43,7 +43,7 @@ final class DisconnectWatcher implements HttpService {
     if (channel != null && !ctx.sessionProtocol().isMultiplex()) {
       ChannelFutureListener abort = closed -> response.abort(ClosedSessionException.get());
       channel.closeFuture().addListener(abort);
-      var unused =
+      var _ =
           response
               .whenComplete()
               .whenComplete((done, failure) -> channel.closeFuture().removeListener(abort));

@@ -79,7 +79,7 @@ final class EngineEndpoint implements HttpService {
     }
     LanguageModelCall answer = LanguageModelCall.of(this, parts, ctx, http.headers());
     boolean mayBeTei = TeiRequest.embedsAt(path(ctx)) || path(ctx).equals(TeiRequest.RERANK);
-    var unused =
+    var _ =
         parts
             .read(ctx, http)
             .thenCompose(body ->
@@ -96,7 +96,7 @@ final class EngineEndpoint implements HttpService {
 
   /** Describes a stored model that generates no text. An engine describes any other. */
   private void show(ServiceRequestContext ctx, BodyReader.Body body, LanguageModelCall answer) {
-    var unused =
+    var _ =
         CompletableFuture.completedFuture(ShowRequest.modelIn(body.bytes()))
             .thenCompose(name -> models.show(RestGuard.caller(ctx), name))
             .whenComplete((shown, failure) -> {

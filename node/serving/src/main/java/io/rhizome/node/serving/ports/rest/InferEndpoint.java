@@ -104,7 +104,7 @@ final class InferEndpoint implements HttpService {
       return serveByServer(ctx, http, model, version);
     }
     InferCall call = new InferCall(parts, ctx, http.headers(), model, version, parts.startTimer());
-    var unused = parts.read(ctx, http).whenComplete(call::received);
+    var _ = parts.read(ctx, http).whenComplete(call::received);
     return call.response();
   }
 

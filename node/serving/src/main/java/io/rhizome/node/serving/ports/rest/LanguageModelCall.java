@@ -130,7 +130,7 @@ final class LanguageModelCall extends ForwardingListener {
         new ResponseRelay(route, headers.contains(KeptResponse.WANTS_NOTE), writer);
     LanguageModelCall created =
         new LanguageModelCall(endpoint, parts, ctx, headers, out, relay, call);
-    var unused = out.whenComplete().whenComplete((done, failure) -> created.close());
+    var _ = out.whenComplete().whenComplete((done, failure) -> created.close());
     return created;
   }
 
@@ -372,7 +372,7 @@ final class LanguageModelCall extends ForwardingListener {
     if (parts.threads().loops().isCurrentThread()) {
       relay.handOver(write);
     } else {
-      var unused = timers.schedule(() -> relay.handOver(write), 0);
+      var _ = timers.schedule(() -> relay.handOver(write), 0);
     }
   }
 

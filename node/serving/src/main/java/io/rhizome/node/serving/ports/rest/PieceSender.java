@@ -44,7 +44,7 @@ public final class PieceSender {
     this.ctx = ctx;
     this.threads = threads;
     this.hold = inFlight.sending(() -> out.close(new IOException("the client reads too slowly")));
-    var unused = out.whenComplete().whenComplete((done, failure) -> hold.close());
+    var _ = out.whenComplete().whenComplete((done, failure) -> hold.close());
   }
 
   /** Returns the body's memory reservation, released when the response ends. */
@@ -70,8 +70,7 @@ public final class PieceSender {
   }
 
   private void waitFor(Pieces pieces) {
-    var unused =
-        ctx.eventLoop().schedule(() -> schedule(pieces), WAIT_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = ctx.eventLoop().schedule(() -> schedule(pieces), WAIT_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private void sendNext(Pieces pieces) {
@@ -89,7 +88,7 @@ public final class PieceSender {
       out.close();
     } else if (out.tryWrite(HttpData.wrap(piece))) {
       hold.awaitClient(piece.length);
-      var unused =
+      var _ =
           out.whenConsumed()
               .thenRun(() -> {
                 hold.onClientRead();

@@ -57,7 +57,7 @@ public final class RestErrors implements ServerErrorHandler {
    * side.
    */
   public static void setReceiving(ServiceRequestContext ctx, boolean receiving) {
-    var unused = ctx.setAttr(RECEIVING, receiving);
+    var _ = ctx.setAttr(RECEIVING, receiving);
   }
 
   private static ApiStyle style(String path) {

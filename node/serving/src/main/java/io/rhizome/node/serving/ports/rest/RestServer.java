@@ -273,7 +273,7 @@ public final class RestServer implements AutoCloseable {
 
   /** Rejects a request that arrives while the server is draining. */
   private static HttpResponse rejectDraining(ServiceRequestContext ctx) {
-    var unused = ctx.initiateConnectionShutdown();
+    var _ = ctx.initiateConnectionShutdown();
     return RestErrors.respond(
         ctx, new ServingError(ErrorCode.UNAVAILABLE, "the node is draining; ask another"));
   }

@@ -64,7 +64,7 @@ final class TensorServerCall implements ResponseListener {
   HttpResponse response() {
     HttpResponse response = HttpResponse.of(answer);
     // A client may leave before the answer begins.
-    var unused = response.whenComplete().whenComplete((done, failure) -> out.abort());
+    var _ = response.whenComplete().whenComplete((done, failure) -> out.abort());
     return response;
   }
 
@@ -76,7 +76,7 @@ final class TensorServerCall implements ResponseListener {
       return;
     }
     ctx.clearRequestTimeout();
-    var unused = out.whenComplete().whenComplete((done, error) -> call.cancel());
+    var _ = out.whenComplete().whenComplete((done, error) -> call.cancel());
     call.request(1);
     call.set(
         parts
@@ -139,14 +139,14 @@ final class TensorServerCall implements ResponseListener {
     });
     AnsweringModel.of(engineHeaders).forEachHeader(head::add);
     head.add(RequestTiming.HEADER, timer.header(RequestTiming.in(engineHeaders)));
-    var unused = out.tryWrite(head.build());
+    var _ = out.tryWrite(head.build());
     answer.complete(out);
   }
 
   @Override
   public void onChunk(byte[] bytes) {
     if (out.tryWrite(HttpData.wrap(bytes))) {
-      var unused = out.whenConsumed().thenRun(() -> call.request(1));
+      var _ = out.whenConsumed().thenRun(() -> call.request(1));
     }
   }
 

@@ -77,7 +77,7 @@ final class VisionEndpoint implements HttpService {
                   parts.serving().inFlightBytes(),
                   parts.body(),
                   this);
-      var unused = body.whenComplete(this::received);
+      var _ = body.whenComplete(this::received);
       return DisconnectWatcher.cancelling(reply.response, call);
     }
 

@@ -200,7 +200,7 @@ class KeptResponseTest {
     KeptResponse atConnect =
         Objects.requireNonNull(
             KeptResponse.of(new EngineRequest("POST", CHAT, Map.of(), bytes("{}")), budget));
-    var unused = atConnect.begin(200, head);
+    var _ = atConnect.begin(200, head);
 
     assertThat(head).containsEntry(ResponseListener.WEIGHTS, "w");
     assertThat(refusal(answer)).isEqualTo(Continuation.Outcome.TURNED_OFF);

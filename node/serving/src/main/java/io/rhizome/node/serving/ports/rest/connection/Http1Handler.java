@@ -113,9 +113,9 @@ final class Http1Handler extends ChannelDuplexHandler {
       if (answers >= lastRequest) {
         written.addListener(done -> endOutput(context.channel()));
       }
-      var unused = context.write(message, written);
+      var _ = context.write(message, written);
     } else {
-      var unused = context.write(message, promise);
+      var _ = context.write(message, promise);
     }
   }
 
@@ -131,9 +131,9 @@ final class Http1Handler extends ChannelDuplexHandler {
   private static void endOutput(Channel channel) {
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     if (tls != null) {
-      var unused = tls.closeOutbound();
+      var _ = tls.closeOutbound();
     } else if (channel instanceof DuplexChannel socket) {
-      var unused = socket.shutdownOutput();
+      var _ = socket.shutdownOutput();
     }
   }
 }

@@ -40,7 +40,7 @@ final class RefusedBodyPace extends ChannelDuplexHandler {
   private static void pause(ChannelHandlerContext context) {
     ChannelConfig connection = context.channel().config();
     connection.setAutoRead(false);
-    var unused =
+    var _ =
         context
             .executor()
             .schedule(() -> connection.setAutoRead(true), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
@@ -51,6 +51,6 @@ final class RefusedBodyPace extends ChannelDuplexHandler {
     if (message instanceof HttpResponse response) {
       refused = response.status().equals(HttpResponseStatus.TOO_MANY_REQUESTS);
     }
-    var unused = context.write(message, promise);
+    var _ = context.write(message, promise);
   }
 }

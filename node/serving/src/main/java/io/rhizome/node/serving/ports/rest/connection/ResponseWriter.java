@@ -84,7 +84,7 @@ public final class ResponseWriter implements ResponseRelay.Client {
   @Override
   public void end(Map<String, String> trailers) {
     if (!trailers.isEmpty()) {
-      var unused = response.tryWrite(HttpHeaders.builder().add(trailers.entrySet()).build());
+      var _ = response.tryWrite(HttpHeaders.builder().add(trailers.entrySet()).build());
     }
     response.close();
   }
@@ -122,11 +122,11 @@ public final class ResponseWriter implements ResponseRelay.Client {
   /** Runs a task when the connection has room for more. It never runs if the connection fails. */
   void whenConsumed(Runnable task) {
     if (shortcut == null) {
-      var unused = response.whenConsumed().thenRun(task);
+      var _ = response.whenConsumed().thenRun(task);
     } else if (waitingWrite == null || waitingWrite.isSuccess()) {
       task.run();
     } else {
-      var unused =
+      var _ =
           waitingWrite.addListener(write -> {
             if (write.isSuccess()) {
               task.run();

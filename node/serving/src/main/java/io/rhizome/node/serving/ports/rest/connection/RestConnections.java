@@ -84,7 +84,7 @@ public final class RestConnections {
     if (ctx.sessionProtocol().isMultiplex()) {
       closeAfterLastStream(ctx, connection);
     } else {
-      var unused = ctx.initiateConnectionShutdown();
+      var _ = ctx.initiateConnectionShutdown();
     }
   }
 
@@ -96,7 +96,7 @@ public final class RestConnections {
     connection.attr(OPEN_STREAMS).setIfAbsent(new AtomicInteger());
     AtomicInteger open = connection.attr(OPEN_STREAMS).get();
     open.incrementAndGet();
-    var unused =
+    var _ =
         ctx.log()
             .whenComplete()
             .thenRun(() -> {

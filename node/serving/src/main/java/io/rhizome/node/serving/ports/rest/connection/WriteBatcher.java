@@ -71,11 +71,11 @@ final class WriteBatcher extends ChannelOutboundHandlerAdapter {
     if (message instanceof HttpObject
         && !(message instanceof LastHttpContent)
         && earlyBytes <= MAX_UNCONFIRMED_BYTES) {
-      var unused = context.write(message, context.voidPromise());
+      var _ = context.write(message, context.voidPromise());
       promise.trySuccess();
     } else {
       earlyBytes = 0;
-      var unused = context.write(message, promise);
+      var _ = context.write(message, promise);
     }
   }
 
@@ -153,6 +153,6 @@ final class WriteBatcher extends ChannelOutboundHandlerAdapter {
   public void close(ChannelHandlerContext context, ChannelPromise promise) {
     chunkedAnswer = null;
     flushNow();
-    var unused = context.close(promise);
+    var _ = context.close(promise);
   }
 }

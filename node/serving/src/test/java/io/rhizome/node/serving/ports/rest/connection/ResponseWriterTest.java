@@ -184,7 +184,7 @@ final class ResponseWriterTest {
     Answer first = ask(GET);
     Answer second = ask(GET);
     onLoop(() -> second.send("b"));
-    var unused = first.ctx().initiateConnectionShutdown();
+    var _ = first.ctx().initiateConnectionShutdown();
     onLoop(() -> first.send("a"));
 
     assertThat(readAnswers()).isEqualTo("200 " + chunked('a') + "200!" + chunked('b'));
