@@ -135,6 +135,7 @@ nav:
           - reference/capacity.md
       - Research:
           - reference/simulator.md
+          - reference/scenarios.md
           - reference/graphs.md
           - reference/simulated-engines.md
           - reference/plugins.md

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A scenario of kind {@code mesh}, as it is written. Every field has a default, which {@code
- * docs/reference/simulator.md} lists. The files that it names have not been read.
+ * docs/reference/scenarios.md} lists. The files that it names have not been read.
  *
  * @param duration the time for which requests arrive; null for the trace's length or five minutes
  * @param warmUp the time before the first request, in which nodes meet and models are placed
