@@ -31,8 +31,10 @@ final class CommandsPage {
   private ReferencePage addAll() {
     page.paragraph(
         """
-        Every command takes `--help`. `--debug` adds the stack trace to an error, except in `sim`
-        and `plan`. The exit status is 0 for success, 1 for a failure, and 2 for wrong usage.
+        This page lists each command with its arguments. To learn what they mean, add `--help`, as in
+        `rhizome model push --help`. Most commands that call a node also take the
+        [connection flags](#connection-flags). `--debug` adds the stack trace to an error, except in
+        `sim` and `plan`. The exit status is 0 for success, 1 for a failure, and 2 for wrong usage.
         """);
     page.paragraph(
         CommandTree.SYNONYMS.stream()
@@ -51,7 +53,10 @@ final class CommandsPage {
       }
     }
     page.paragraph("## Connection flags");
-    addArguments(connectionFlags);
+    page.table("flag", "meaning");
+    for (ArgSpec flag : listed(connectionFlags)) {
+      page.row(code(name(flag)), plain(String.join(" ", flag.description())));
+    }
     return page;
   }
 
@@ -68,13 +73,12 @@ final class CommandsPage {
     for (CommandSpec mixin : connectionMixins(command).toList()) {
       connectionFlags = mixin.args();
       own.removeAll(connectionFlags);
-      sentences.add("Takes the [connection flags](#connection-flags).");
-    }
-    if (own.removeIf(flag -> List.of(flag.description()).equals(List.of("Print JSON.")))) {
-      sentences.add("`--json` prints JSON.");
     }
     page.paragraph(String.join(" ", sentences));
-    addArguments(own);
+    List<ArgSpec> arguments = listed(own);
+    if (!arguments.isEmpty()) {
+      page.paragraph(codes(arguments.stream().map(CommandsPage::name)));
+    }
   }
 
   private static Stream<CommandSpec> connectionMixins(CommandSpec command) {
@@ -83,37 +87,24 @@ final class CommandsPage {
         : command.mixins().values().stream().flatMap(CommandsPage::connectionMixins);
   }
 
-  private void addArguments(List<ArgSpec> arguments) {
-    List<ArgSpec> listed =
-        arguments.stream()
-            .filter(argument -> !argument.hidden() && !argument.inherited())
-            .filter(argument ->
-                !(argument instanceof OptionSpec flag && (flag.usageHelp() || flag.versionHelp())))
-            .sorted(
-                Comparator.comparing(ArgSpec::isOption)
-                    .thenComparing(
-                        argument -> argument instanceof OptionSpec flag ? flag.longestName() : ""))
-            .toList();
-    if (!listed.isEmpty()) {
-      page.table("argument", "meaning");
-    }
-    for (ArgSpec argument : listed) {
-      String required =
-          argument.isOption() && argument.required() && argument.group() == null
-              ? " Required."
-              : "";
-      page.row(code(usage(argument)), plain(String.join(" ", argument.description())) + required);
-    }
+  /** Returns the visible arguments: the positional ones first, then the flags by name. */
+  private static List<ArgSpec> listed(List<ArgSpec> arguments) {
+    return arguments.stream()
+        .filter(argument -> !argument.hidden() && !argument.inherited())
+        .filter(argument ->
+            !(argument instanceof OptionSpec flag && (flag.usageHelp() || flag.versionHelp())))
+        .sorted(
+            Comparator.comparing(ArgSpec::isOption)
+                .thenComparing(
+                    argument -> argument instanceof OptionSpec flag ? flag.longestName() : ""))
+        .toList();
   }
 
-  private static String usage(ArgSpec argument) {
-    String value = argument.paramLabel() + (argument.isMultiValue() ? "..." : "");
-    if (argument.arity().min() == 0) {
-      value = "[" + value + "]";
-    }
+  private static String name(ArgSpec argument) {
     if (argument instanceof OptionSpec flag) {
-      return String.join(", ", flag.names()) + (flag.typeInfo().isBoolean() ? "" : " " + value);
+      return String.join(", ", flag.names());
     }
-    return value;
+    String value = argument.paramLabel() + (argument.isMultiValue() ? "..." : "");
+    return argument.arity().min() == 0 ? "[" + value + "]" : value;
   }
 }
