@@ -32,21 +32,9 @@ final class Headlines {
               "×"),
           new Headline(
               "serve",
-              "beside",
-              "Time to embed a query",
-              "while three clients send such passages, relative to that script",
-              "×"),
-          new Headline(
-              "serve",
               "beside_documents",
-              "Time to embed those passages",
-              "beside the queries, relative to that script",
-              "×"),
-          new Headline(
-              "pool",
-              "spread",
-              "Time to embed 64 passages at two nodes",
-              "with one core each, relative to one such node",
+              "Time to embed such passages",
+              "from three clients beside a fourth's queries, relative to that script",
               "×"),
           new Headline(
               "faults",
@@ -55,41 +43,17 @@ final class Headlines {
               "when one of two busy nodes that have the model loaded is killed",
               " ms"),
           new Headline(
-              "swarm",
-              "torrent_ratio",
-              "Time to copy a model of 32 MB",
-              "to five nodes at three emulated sites, relative to BitTorrent",
-              "×"),
-          new Headline(
-              "stream",
-              "rival_rps_ratio",
-              "Chats a second",
-              "through a warm node to a mock engine, relative to the better of SMG and vllm-router",
-              "×"),
-          new Headline(
               "stream",
               "rival_token_cpu_ratio",
               "CPU time for a token",
-              "in that node, relative to the better of SMG and vllm-router",
+              "in a warm node, relative to the better of the routers SMG and vllm-router",
               "×"),
           new Headline(
               "hop",
               "p50_added_ratio",
               "Median latency that a second node adds",
               "to a small request, relative to a plain gRPC proxy",
-              "×"),
-          new Headline(
-              "jobs",
-              "lost",
-              "Results that batch jobs lose",
-              "under the benchmark's crashes, partitions and full disks",
-              ""),
-          new Headline(
-              "start",
-              "rss_mb",
-              "Memory of a node",
-              "that has just started, without a model",
-              " MiB"));
+              "×"));
 
   private Headlines() {}
 
