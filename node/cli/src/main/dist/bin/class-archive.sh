@@ -86,9 +86,11 @@ make_archive() {
     -XX:SharedClassListFile="$class_list" -XX:SharedArchiveFile="$work/archive" >/dev/null 2>&1 &&
     chmod 444 "$work/archive" && sync "$work/archive" && mv -f "$work/archive" "$archive_directory/$archive_name"; then
     # shellcheck disable=SC2010 # The names are this script's own.
-    ls -t "$archive_directory" | grep "^classes-${major}[-.].*jsa\$" | grep -vxF "$archive_name" |
+    ls -t "$archive_directory" | grep "^classes-$major-.*jsa\$" | grep -vxF "$archive_name" |
       tail -n "+$kept_archives" | while read -r old; do rm -f "$archive_directory/$old"; done
     rm -rf "$archive_directory"/classes-attempt-*
+    # An upgrade in place leaves the archives of a Java that is now too old.
+    [ "$archive_directory" != "$home/lib" ] || rm -f "$home"/lib/classes-1[0-9][-.]*jsa "$home"/lib/classes-2[0-4][-.]*jsa
   else
     rm -f "$work/archive"
     return 1

@@ -9,7 +9,7 @@ set "java=java.exe"
 if not defined JAVA_HOME goto choose
 set "java=%JAVA_HOME:"=%\bin\java.exe"
 if exist "%java%" goto choose
-echo rhizome: JAVA_HOME has no bin\java.exe; install Java 17 or newer, and set JAVA_HOME to it 1>&2
+echo rhizome: JAVA_HOME has no bin\java.exe; install Java 25 or newer, and set JAVA_HOME to it 1>&2
 exit /b 1
 
 :choose
@@ -23,8 +23,8 @@ if "%command%"=="leave" call :node_flags
 if "%command%"=="sim" call :simulator_flags
 if "%command%"=="job" set "flags=%flags% -XX:TieredStopAtLevel=4"
 set "flags=%flags% -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.level=disabled -Dbrotli4j.library.path=none"
-set "flags=%flags% -Dsun.misc.unsafe.memory.access=allow -Dfile.encoding=UTF-8"
-"%java%" -XX:+UseSerialGC -Xlog:disable --enable-native-access=ALL-UNNAMED %flags% %RHIZOME_JAVA_OPTS% -cp "%~dp0..\lib\*" io.rhizome.node.cli.Main %*
+set "flags=%flags% --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
+"%java%" -XX:+UseSerialGC -Xlog:disable %flags% %RHIZOME_JAVA_OPTS% -cp "%~dp0..\lib\*" io.rhizome.node.cli.Main %*
 exit /b %ERRORLEVEL%
 
 rem The command is the first argument other than --debug and node. `join` may run a node, like `up`.

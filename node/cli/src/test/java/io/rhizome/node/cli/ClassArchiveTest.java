@@ -52,7 +52,7 @@ class ClassArchiveTest {
     }
     Files.writeString(lib.resolve("a.jar"), "a");
     Files.writeString(lib.resolve("classes.list"), "java/lang/Object\n");
-    Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"17.0.1\"\n");
+    Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
     Files.createFile(jdk.resolve("dumps"));
     writeProgram("java", JAVA);
     writeProgram("date", "echo 2030010100");
@@ -82,7 +82,7 @@ class ClassArchiveTest {
 
   @Test
   void replacesTheArchiveAfterAnUpgradeOfAJarOrOfJava() throws Exception {
-    Files.writeString(lib.resolve("classes-17.0.1.jsa"), "made by release 0.3");
+    Files.writeString(lib.resolve("classes-17-1234.jsa"), "made by release 0.6");
     run("prepare");
     run("prepare");
     Files.writeString(lib.resolve("a.jar"), "longer");
@@ -222,7 +222,7 @@ class ClassArchiveTest {
   void runsWithoutAHome() throws Exception {
     disownInstallation();
 
-    assertThat(runWith(List.of(), "status")).startsWith("-X").contains(NO_ARCHIVE);
+    assertThat(runWith(List.of(), "status")).startsWith("--enable-native-access").contains(NO_ARCHIVE);
   }
 
   @Test

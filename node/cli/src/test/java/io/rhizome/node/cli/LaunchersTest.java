@@ -17,17 +17,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.aggregator.ArgumentsAccessor;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LaunchersTest {
   private static final Pattern OPENED_PACKAGE_OR_PROPERTY =
-      Pattern.compile("\\b(java|jdk)\\.[a-z.]+/[A-Za-z.]+|-D[\\w.]+=");
+      Pattern.compile("\\b(java|jdk)\\.[a-z.]+/[A-Za-z.]+|-D[\\w.]+=|--[a-z-]+-access=[\\w-]+");
 
   @Test
   void theWindowsLauncherOpensTheSamePackagesAndSetsTheSameProperties() throws IOException {
     assertThat(flags("rhizome.cmd"))
-        .contains("java.base/java.nio", "-Dai.djl.offline=", "-Dfile.encoding=")
-        // On Unix, the locale sets the encoding.
-        .filteredOn(flag -> !flag.equals("-Dfile.encoding="))
+        .contains(
+            "java.base/java.nio", "-Dai.djl.offline=", "--sun-misc-unsafe-memory-access=allow")
         .hasSameElementsAs(
             flags("rhizome").stream().filter(flag -> !flag.equals("-Duser.home=")).toList());
   }
@@ -88,7 +90,7 @@ class LaunchersTest {
   void readsTheVersionOfAShimThatFirstPrintsItsOptions(@TempDir Path javaHome) throws IOException {
     writeScript(
         Files.createDirectories(javaHome.resolve("bin")).resolve("java"),
-        "echo 'Picked up JAVA_TOOL_OPTIONS: -Dx=1' >&2; echo 'openjdk version \"22.0.1\"' >&2; echo \"$@\"");
+        "echo 'Picked up JAVA_TOOL_OPTIONS: -Dx=1' >&2; echo 'openjdk version \"25.0.1\"' >&2; echo \"$@\"");
 
     assertThat(launch(javaHome, "status")).contains("--enable-native-access", "Main status");
   }
@@ -103,7 +105,7 @@ class LaunchersTest {
       Files.copy(Path.of("src/main/dist/bin", script), bin.resolve(script));
     }
     writeScript(bin.resolve("java"), "echo installed");
-    Files.writeString(root.resolve("release"), "JAVA_VERSION=\"17\"\n");
+    Files.writeString(root.resolve("release"), "JAVA_VERSION=\"25\"\n");
     Files.createFile(
         Files.createDirectory(root.resolve("lib")).resolve("rhizome-node-cli-0.5.0.jar"));
     Path releases = root.resolve("rhizome/mesh/node-1/releases");
@@ -119,16 +121,71 @@ class LaunchersTest {
     assertThat(launchAtHome(root, "", "status")).isEqualTo("installed");
   }
 
+  /** Each column has the version of the Java in that place; 0.6 has installed Java 17. */
+  @ParameterizedTest
+  @CsvSource({
+    "25, 17, 17, 17, 17, release/runtime",
+    "  , 25, 25, 25, 25, installed/runtime",
+    "  , 17, 26, 25, 25, home",
+    "  , 17, 17, 25, 25, path",
+    "  , 17,   , 17, 25, jvm/new",
+    "  ,   , 17, 21, 25, jvm/new"
+  })
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
+  void aReleaseUsesTheFirstJavaThatIsNewEnough(ArgumentsAccessor row, @TempDir Path root)
+      throws IOException {
+    List<String> places =
+        List.of("release/runtime", "installed/runtime", "home", "path", "jvm/new");
+    for (int i = 0; i < places.size(); i++) {
+      if (row.get(i) != null) {
+        writeJava(root, places.get(i), String.valueOf(row.get(i)));
+      }
+    }
+
+    assertThat(outputOf(releaseLauncher(root)).strip()).isEqualTo(row.getString(places.size()));
+  }
+
   @Test
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
-  void aReleaseWithoutJavaUsesThatOfTheInstallation(@TempDir Path installation) throws IOException {
-    Path runtime = installation.resolve("runtime");
-    writeScript(Files.createDirectories(runtime.resolve("bin")).resolve("java"), "echo installed");
-    Files.writeString(runtime.resolve("release"), "JAVA_VERSION=\"17\"\n");
-    ProcessBuilder launcher = new ProcessBuilder("sh", "src/main/dist/bin/rhizome", "version");
-    launcher.environment().put("RHIZOME_INSTALLATION", installation.toString());
+  void aReleaseThatFindsOnlyOldJavasFailsAndNamesTheRemedy(@TempDir Path root) throws Exception {
+    writeJava(root, "installed/runtime", "17.0.15");
+    writeJava(root, "path", "21");
+    ProcessBuilder launcher = releaseLauncher(root);
 
-    assertThat(outputOf(launcher).strip()).isEqualTo("installed");
+    assertThat(outputOf(launcher))
+        .contains(
+            "needs Java 25 or newer",
+            "installed/runtime/bin/java is Java 17.0.15",
+            "use a package that has its own Java");
+    assertThat(launcher.start().waitFor()).isOne();
+  }
+
+  /** Writes a Java that prints its place below the root. */
+  private static void writeJava(Path root, String place, String version) throws IOException {
+    Path home = root.resolve(place);
+    writeScript(Files.createDirectories(home.resolve("bin")).resolve("java"), "echo " + place);
+    Files.writeString(home.resolve("release"), "JAVA_VERSION=\"" + version + "\"\n");
+  }
+
+  /**
+   * Returns the launcher of a release that came by an upgrade. It sees no Java outside the root.
+   */
+  private static ProcessBuilder releaseLauncher(Path root) throws IOException {
+    writeJava(root, "jvm/ancient", "1.8.0");
+    Path bin = Files.createDirectories(root.resolve("release/bin"));
+    for (String script : List.of("rhizome", "class-archive.sh")) {
+      Files.writeString(
+          bin.resolve(script),
+          Files.readString(Path.of("src/main/dist/bin", script))
+              .replace("/usr/lib/jvm/", root + "/jvm/")
+              .replace("/Library/Java/", root + "/Library/"));
+    }
+    ProcessBuilder launcher = new ProcessBuilder("sh", bin + "/rhizome", "version");
+    Map<String, String> environment = launcher.environment();
+    environment.put("RHIZOME_INSTALLATION", root + "/installed");
+    environment.put("PATH", root + "/path/bin:" + System.getenv("PATH"));
+    environment.put("JAVA_HOME", Files.exists(root.resolve("home")) ? root + "/home" : "");
+    return launcher;
   }
 
   private static String launchAtHome(Path root, String release, String command) throws IOException {
@@ -154,7 +211,7 @@ class LaunchersTest {
     Path bin = Files.createDirectories(javaHome.resolve("bin"));
     writeScript(bin.resolve("java"), "echo \"$@\"");
     writeScript(bin.resolve("uname"), "echo " + system);
-    Files.writeString(javaHome.resolve("release"), "JAVA_VERSION=\"17\"\n");
+    Files.writeString(javaHome.resolve("release"), "JAVA_VERSION=\"25\"\n");
     return launch(javaHome, command);
   }
 

@@ -252,7 +252,10 @@ final class SettingsPage {
         "`RHIZOME_JAVA_OPTS`",
         "all",
         "further flags for the JVM; `-Drhizome.warmUp=false` skips a node's [warm-up](operating.md#the-first-seconds)");
-    page.row("`JAVA_HOME`", "all", "which Java to use; else the one on the `PATH`");
+    page.row(
+        "`JAVA_HOME`",
+        "all",
+        "which Java to use, unless the package has its own; without it, or if it is older than 25, the one on the `PATH` or in `/usr/lib/jvm`");
     page.row(
         "`XDG_DATA_HOME`",
         "commands",
