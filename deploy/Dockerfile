@@ -3,7 +3,7 @@
 #
 #   docker build --build-arg BASE=rhizome-base -t rhizome -f deploy/Dockerfile node/daemon/target/rhizome
 #
-# BASE is a Debian-based image with Java 17 or newer; deploy/base-image makes one.
+# BASE is a Debian-based image with Java 25 or newer; deploy/base-image makes one.
 #
 # A node keeps everything in /data: rhizome.yaml, roster, keys, models. Nothing else is written, so run
 # it with a read-only root and a /tmp in memory; deploy/compose.yaml shows how.
