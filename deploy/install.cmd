@@ -1,7 +1,7 @@
 @echo off
 rem SPDX-License-Identifier: Apache-2.0
 rem Builds Rhizome and installs it for this user, on Windows: deploy\install [--from DIR]
-rem Needs a JDK 17 or newer and Maven, but no administrator. With --from, it installs that distribution and builds none.
+rem Needs a JDK 25 or newer and Maven 3.10, but no administrator. With --from, it installs that distribution and builds none.
 setlocal DisableDelayedExpansion
 
 set "from=%~f2"

@@ -6,7 +6,7 @@
 source "$checkout/.ci/packages/wine.sh"
 
 repository=$HOME/.m2/repository
-maven=3.9.9
+maven=$(mvn -B --version | sed -n 's/^Apache Maven \([^ ]*\).*/\1/p')
 profile=$drive_c/users/$(id -un)
 clone="$drive_c/a checkout"
 

@@ -77,7 +77,7 @@ lock_installation() {
 # replace_installation DIRECTORY
 replace_installation() {
   needed='glibc 2.34 or macOS 14'
-  [ -d "$1/runtime" ] || needed='Java 17 or newer, because this archive has none'
+  [ -d "$1/runtime" ] || needed='Java 25 or newer, because this archive has none'
   # The option keeps this check from making a class archive for the temporary path.
   version=$(RHIZOME_JAVA_OPTS=-Xshare:auto "$1/bin/rhizome" version </dev/null 9>&-) ||
     fail "the new program does not start on this machine; it needs $needed"

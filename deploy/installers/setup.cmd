@@ -20,7 +20,7 @@ xcopy "%~dp0*" "%installation%.unpacking" /e /i /q /y >nul
 if errorlevel 1 goto fail
 del "%installation%.unpacking\setup.cmd"
 set "problem=the new program does not start on this machine"
-if not exist "%~dp0runtime" set "problem=this archive has no Java; install Java 17 or newer"
+if not exist "%~dp0runtime" set "problem=this archive has no Java; install Java 25 or newer"
 call "%installation%.unpacking\bin\rhizome.cmd" version
 if not %ERRORLEVEL% == 0 goto fail
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import java.io.IOException;
+import java.io.StringReader;
 import java.lang.ProcessBuilder.Redirect;
 import java.lang.module.ModuleFinder;
 import java.nio.file.DirectoryStream;
@@ -13,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.stream.Stream;
 
 /**
@@ -35,7 +37,7 @@ final class ProgramTree {
           "windows-x86_64", new Names("win-x64", "win-x86_64", "windows-x86_64"),
           "macos-aarch64", new Names("osx-aarch64", "osx-aarch64", "osx-aarch_64"));
   private static final String MODULES =
-      "java.se,jdk.charsets,jdk.crypto.ec,jdk.httpserver,jdk.internal.jvmstat,jdk.jcmd,jdk.jfr,"
+      "java.se,jdk.charsets,jdk.httpserver,jdk.internal.jvmstat,jdk.jcmd,jdk.jfr,"
           + "jdk.management,jdk.management.agent,jdk.naming.dns,jdk.net,jdk.security.auth,"
           + "jdk.unsupported,jdk.zipfs";
   private static final Path JDK = Path.of(System.getProperty("java.home"));
@@ -62,8 +64,8 @@ final class ProgramTree {
     program.copyOtherFiles(args[2].startsWith("windows"));
     if (args[4].equals("own")) {
       program.addOwnRuntime();
-    } else if (!args[4].equals("none") && !program.linkRuntime("--module-path", args[4])) {
-      throw new IOException("jlink of " + JDK + " cannot link the modules in " + args[4]);
+    } else if (!args[4].equals("none")) {
+      program.addRuntimeOf(Path.of(args[4]), args[2]);
     }
   }
 
@@ -126,21 +128,37 @@ final class ProgramTree {
     }
   }
 
-  /** jlink needs the JDK's jmods, or a JDK 24 or newer that was built to link without them. */
+  /** jlink needs the JDK's jmods, or a JDK that was built to link without them, as Temurin is. */
   private void addOwnRuntime() throws IOException, InterruptedException {
     if (ModuleFinder.ofSystem().find("jdk.jlink").isPresent() && linkRuntime()) {
-      String vendor = System.getProperty("java.vendor");
-      String row = "java:%s\t%s\tsee runtime/legal\n".formatted(vendor, Runtime.version());
-      Files.writeString(components, row, StandardOpenOption.APPEND);
+      listRuntime(System.getProperty("java.vendor"), Runtime.version().toString());
       return;
     }
     for (Path leftover : deepestFirst(Files.createDirectories(tree.resolve("runtime")))) {
       Files.delete(leftover);
     }
     System.err.printf(
-        "warning: jlink failed in %s, so the archive has no Java, and needs Java 17 or newer where it"
+        "warning: jlink failed in %s, so the archive has no Java, and needs Java 25 or newer where it"
             + " runs; to include Java, install that JDK's jmods or set JAVA_HOME to another JDK%n",
         JDK);
+  }
+
+  private void addRuntimeOf(Path jmods, String platform) throws IOException, InterruptedException {
+    // Without this check, jlink would take this JDK's modules, which run on another platform.
+    if (!Files.exists(jmods.resolve("java.base.jmod"))) {
+      throw new IOException(jmods + " has no java.base.jmod; put the jmods for " + platform + " there");
+    }
+    if (!linkRuntime("--module-path", jmods.toString())) {
+      throw new IOException("jlink of " + JDK + " cannot link the modules in " + jmods);
+    }
+    Properties release = new Properties();
+    release.load(new StringReader(Files.readString(tree.resolve("runtime/release"))));
+    listRuntime("OpenJDK", release.getProperty("JAVA_VERSION").replace("\"", ""));
+  }
+
+  private void listRuntime(String vendor, String version) throws IOException {
+    String row = "java:%s\t%s\tsee runtime/legal\n".formatted(vendor, version);
+    Files.writeString(components, row, StandardOpenOption.APPEND);
   }
 
   private boolean linkRuntime(String... options) throws IOException, InterruptedException {

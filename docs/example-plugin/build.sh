@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# Builds rules.jar. Needs a JDK, version 17 or newer.
+# Builds rules.jar. Needs a JDK, version 25 or newer.
 # Usage: ./build.sh [DIR], where DIR has Rhizome's bin and lib. The default is that of `rhizome` on the PATH.
 set -eu
 
@@ -15,6 +15,6 @@ jdk=${JAVA_HOME:+$JAVA_HOME/bin/}
 
 cd "$(dirname "$0")"
 rm -rf classes
-find src -name '*.java' -exec "${jdk}javac" --release 17 -proc:none -cp "$home/lib/*" -d classes {} +
+find src -name '*.java' -exec "${jdk}javac" --release 25 -proc:none -cp "$home/lib/*" -d classes {} +
 "${jdk}jar" --create --file rules.jar -C classes . -C resources .
 echo "built $PWD/rules.jar"

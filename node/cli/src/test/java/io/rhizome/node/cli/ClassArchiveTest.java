@@ -222,7 +222,9 @@ class ClassArchiveTest {
   void runsWithoutAHome() throws Exception {
     disownInstallation();
 
-    assertThat(runWith(List.of(), "status")).startsWith("--enable-native-access").contains(NO_ARCHIVE);
+    assertThat(runWith(List.of(), "status"))
+        .startsWith("--enable-native-access")
+        .contains(NO_ARCHIVE);
   }
 
   @Test

@@ -124,7 +124,7 @@ class InstallScriptTest {
     writeScript("jdk/bin/javac", "true");
     writeScript(
         "jdk/bin/java",
-        "printf '%%s = %%s\\n' java.home '%s' java.specification.version 17 os.arch %s java.vendor '%s'"
+        "printf '%%s = %%s\\n' java.home '%s' java.specification.version 25 os.arch %s java.vendor '%s'"
             .formatted(dir.resolve("jdk"), processor, vendor));
 
     assertThat(run("JAVA_HOME='%s/jdk' ../../deploy/package --local --from none".formatted(dir), 1))
