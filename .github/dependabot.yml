@@ -34,7 +34,7 @@ updates:
       prefix: build
 
   - package-ecosystem: github-actions
-    directory: /
+    directories: [/, /.github/actions/java]
     schedule:
       interval: monthly
     commit-message:

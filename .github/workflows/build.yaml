@@ -1,4 +1,4 @@
-# Tests each change on three JDKs and three systems, and publishes the packages of a tag such as v1.2.3.
+# Tests each change on three systems, and publishes the packages of a tag such as v1.2.3.
 name: build
 
 on:
@@ -16,24 +16,26 @@ jobs:
     timeout-minutes: 15
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
       - run: .ci/lint
 
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    strategy:
-      fail-fast: false
-      matrix:
-        java: [17, 21, 25]
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
+      - uses: ./.github/actions/java
         with:
-          distribution: temurin
-          java-version: ${{ matrix.java }}
           cache: maven
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - run: mvn -B -ntp -Pfull -DskipTests verify
-        if: matrix.java == 17
       - run: mvn -B -ntp verify
       - run: deploy/install --from node/daemon/target/rhizome
 
@@ -46,14 +48,15 @@ jobs:
         runner: [macos-15, windows-2025]
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
+      - uses: ./.github/actions/java
         with:
-          distribution: temurin
-          java-version: 17
           cache: maven
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - run: mvn -B -ntp verify
 
-  # Builds each archive on its own system, installs it, and runs the demo on that installation.
+  # Builds each package on its own system, with Temurin's runtime. Installs the archive, and runs the demo on it.
   archive:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
@@ -65,10 +68,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
+      - uses: ./.github/actions/java
       - if: runner.os != 'Windows'
         run: deploy/install && deploy/demo --from ~/.local/lib/rhizome
       - if: runner.os == 'Windows'
@@ -76,6 +76,8 @@ jobs:
         run: |
           call deploy\install.cmd || exit /b 1
           call deploy\demo.cmd --from "%LOCALAPPDATA%\Programs\rhizome"
+      - if: runner.os == 'Linux' && github.ref_type == 'tag'
+        run: deploy/package --from node/daemon/target/rhizome "linux-$(uname -m)" && mv target/packages/*.deb target/install
       - name: Check that the archive has its own Java
         shell: bash
         run: grep '^java:' target/install/*.components.tsv
@@ -83,19 +85,17 @@ jobs:
         if: github.ref_type == 'tag'
         with:
           name: ${{ matrix.runner }}
-          path: target/install/rhizome-*
+          path: target/install/rhizome*
           compression-level: 0
 
   publish:
     if: github.ref_type == 'tag'
     needs: [lint, test, test-desktop, archive]
     runs-on: ubuntu-24.04
-    container: debian:12 # The Debian packages get their Java runtimes from Debian.
     timeout-minutes: 45
     permissions:
       contents: write
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates gh git maven openjdk-17-jdk-headless
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
@@ -106,11 +106,11 @@ jobs:
             echo "the tag is $GITHUB_REF_NAME, but the revision in pom.xml is $revision; tag a commit with that revision and no -SNAPSHOT" >&2
             exit 1
           fi
-      - run: deploy/package linux-x86_64 linux-aarch64 && rm target/packages/rhizome-*.tar.gz target/packages/*.tsv
       - uses: actions/download-artifact@v5
         with:
           path: target/packages
           merge-multiple: true
+      - run: cp deploy/installers/install.sh deploy/installers/install.ps1 target/packages
       - run: cd target/packages && sha256sum rhizome* >SHA256SUMS
       - run: >-
           gh release create "$GITHUB_REF_NAME" target/packages/* --repo "$GITHUB_REPOSITORY"

@@ -41,7 +41,7 @@ jobs:
       # Hides the runner's Docker, whose containers see neither the files nor the loopback of this one.
       DOCKER_HOST: unix:///nonexistent
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git python3
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # Upgrades start from earlier commits.
@@ -50,5 +50,10 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - uses: ./.github/actions/java
+      - name: Install the Python, Node.js and GCC that Debian 12 lacks
+        run: |
+          micromamba create -y -q -p /opt/tools -c conda-forge "python=$(cat .python-version)" nodejs=26 gcc=16
+          for tool in python3 "python$(cat .python-version)" node npm npx cc gcc; do ln -s "/opt/tools/bin/$tool" /usr/local/bin; done
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: ${{ matrix.command }}
