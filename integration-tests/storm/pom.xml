@@ -21,7 +21,7 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
-      <!-- For its relocated copy of ASM: the distribution has an ASM that cannot read Java 17. -->
+      <!-- For its relocated copy of ASM: the distribution has an ASM that cannot read Java 25. -->
       <groupId>net.bytebuddy</groupId>
       <artifactId>byte-buddy</artifactId>
       <version>1.18.18</version>

@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
 public final class WorldJvm {
   /** The hooks name methods inside this release of the JDK, as it is built for Unix. */
   public static final boolean SUPPORTED =
-      Runtime.version().feature() == 17 && File.separatorChar == '/';
+      Runtime.version().feature() == 25 && File.separatorChar == '/';
 
-  public static final String NEEDS = "storms need JDK 17 on Unix";
+  public static final String NEEDS = "storms need JDK 25 on Unix";
 
   /** Lets storms run beside tests that have time limits. Virtual time does not notice it. */
   private static final boolean LOWEST_PRIORITY = Boolean.getBoolean("storm.nice");
@@ -66,10 +66,9 @@ public final class WorldJvm {
           "-XX:+DisableExplicitGC",
           "-XX:TieredStopAtLevel=1",
           "-XX:ReservedCodeCacheSize=200m",
-          // The next four flags save about a twelfth of the CPU time, and keep the history.
+          // The next three flags save CPU time, and keep the history.
           "-XX:InitialCodeCacheSize=64m",
           "-XX:-UseCodeCacheFlushing",
-          "-XX:+UseBiasedLocking",
           "-XX:+UseTransparentHugePages",
           "-XX:MetaspaceSize=256m",
           "-XX:ActiveProcessorCount=1",
@@ -90,11 +89,12 @@ public final class WorldJvm {
           "--add-opens=java.base/java.nio=ALL-UNNAMED",
           "--add-opens=java.base/java.time=ALL-UNNAMED",
           "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
-          "--add-exports=java.base/sun.security.util.math=ALL-UNNAMED",
-          "--add-exports=jdk.crypto.ec/sun.security.ec.point=ALL-UNNAMED",
+          "--add-exports=java.base/sun.security.ec=ALL-UNNAMED",
+          "--add-exports=java.base/sun.security.ec.point=ALL-UNNAMED",
+          "--enable-native-access=ALL-UNNAMED",
+          "--sun-misc-unsafe-memory-access=allow",
           "-Duser.timezone=UTC",
           "-Duser.language=en",
-          "-Dfile.encoding=UTF-8",
           "-Djava.net.preferIPv4Stack=true",
           "-Djdk.net.hosts.file=/dev/null",
           "-Djava.nio.channels.spi.SelectorProvider=io.rhizome.storm.net.VirtualSockets",

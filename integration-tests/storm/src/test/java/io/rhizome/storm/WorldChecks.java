@@ -48,6 +48,8 @@ public final class WorldChecks implements Scenario {
       return;
     }
     checkProcesses(world);
+    checkFutures(world);
+    checkThreads(world);
     checkMonitors(world);
     checkDisk(world);
     checkNetwork(world);
@@ -119,7 +121,32 @@ public final class WorldChecks implements Scenario {
     check(world, ticks.get() == 3, "a killed process never runs again");
   }
 
-  private static void checkMonitors(World world) {
+  private static void checkFutures(World world) {
+    List<String> late = new ArrayList<>();
+    Runnable main =
+        () -> {
+          var unused =
+              new CompletableFuture<String>()
+                  .completeOnTimeout("late", 1, TimeUnit.HOURS)
+                  .thenAcceptAsync(word -> late.add(word + " at " + Host.current()));
+        };
+    VirtualProcess killed = world.host("killed", "10.1.0.2").start("main", main);
+    world.host("living", "10.1.0.3").start("main", main);
+    world.pass(Duration.ofMinutes(59));
+    killed.kill();
+    check(world, late.isEmpty(), "a future's time limit does not end early");
+    world.pass(Duration.ofMinutes(2));
+    check(world, late.equals(List.of("late at living")), "a future stays in its process: " + late);
+  }
+
+  private static void checkThreads(World world) throws InterruptedException {
+    Thread sleeper =
+        Thread.startVirtualThread(() -> failure(() -> Thread.sleep(Duration.ofMinutes(90))));
+    check(world, !sleeper.join(Duration.ofHours(1)), "a thread sleeps in virtual time");
+    check(world, sleeper.join(Duration.ofHours(1)), "a thread wakes in virtual time");
+  }
+
+  private static void checkMonitors(World world) throws InterruptedException {
     List<String> steps = new ArrayList<>();
     World.Work exclusive =
         () -> {
@@ -131,6 +158,12 @@ public final class WorldChecks implements Scenario {
         };
     CompletableFuture.allOf(world.spawn("one", exclusive), world.spawn("other", exclusive)).join();
     check(world, steps.equals(List.of("in", "out", "in", "out")), "a monitor excludes: " + steps);
+    Duration start = world.now();
+    synchronized (steps) {
+      while (world.now().minus(start).compareTo(SECOND) < 0) {
+        steps.wait(SECOND.toMillis());
+      }
+    }
   }
 
   private static void checkDisk(World world) throws Exception {
@@ -153,6 +186,13 @@ public final class WorldChecks implements Scenario {
         world,
         failure(() -> Files.writeString(disk.root().resolve("new"), "x")).contains("No space left"),
         "a full disk refuses");
+    try (FileChannel from = FileChannel.open(file);
+        FileChannel to = FileChannel.open(disk.root().resolve("new"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      check(
+          world,
+          failure(() -> from.transferTo(0, from.size(), to)).contains("No space left"),
+          "a full disk refuses a copy");
+    }
     Files.delete(file);
     check(
         world,

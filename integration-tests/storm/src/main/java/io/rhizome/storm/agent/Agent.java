@@ -54,21 +54,24 @@ public final class Agent implements ClassFileTransformer {
           "sun/security/ssl/",
           "sun/security/util/MemoryCache");
 
-  /** The world itself, and large libraries that neither wait nor read a clock. */
+  /**
+   * The world itself, the class through which its threads really wait, and large libraries that
+   * neither wait nor read a clock.
+   */
   private static final List<String> UNCHANGED =
       List.of(
           "io/rhizome/storm/agent/",
           "io/rhizome/storm/net/",
           "io/rhizome/node/protocol/",
+          "java/util/concurrent/locks/LockSupport",
           "com/fasterxml/",
           "com/google/protobuf/",
-          "jdk/internal/reflect/",
           "net/bytebuddy/",
           "org/bouncycastle/",
           "org/jacoco/",
           "picocli/");
 
-  private final Hooks hooks =
+  static final Hooks HOOKS =
       new Hooks(
           ThreadHooks.class,
           Monitors.class,
@@ -87,7 +90,7 @@ public final class Agent implements ClassFileTransformer {
   public static void premain(String seed, Instrumentation jvm)
       throws ReflectiveOperationException, UnmodifiableClassException {
     Agent agent = new Agent();
-    for (Class<?> type : agent.hooks.classes()) {
+    for (Class<?> type : HOOKS.classes()) {
       Class.forName(type.getName());
     }
     Class.forName(Scheduler.class.getName());
@@ -107,7 +110,7 @@ public final class Agent implements ClassFileTransformer {
 
   private void rewriteOnce() {
     try (InputStream in = Object.class.getResourceAsStream("Thread.class")) {
-      var unused = ClassRewriter.rewrite(in.readAllBytes(), hooks, false);
+      var unused = ClassRewriter.rewrite(in.readAllBytes(), HOOKS, false);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -122,14 +125,18 @@ public final class Agent implements ClassFileTransformer {
       ProtectionDomain domain,
       byte[] bytes) {
     boolean jdk = loader == null || module.isNamed();
-    if (name == null || (jdk ? !startsWithAny(name, JDK) : startsWithAny(name, UNCHANGED))) {
+    if (name == null || !rewrites(name, jdk)) {
       return null;
     }
     try {
-      return ClassRewriter.rewrite(bytes, hooks, jdk);
+      return ClassRewriter.rewrite(bytes, HOOKS, jdk);
     } catch (RuntimeException | LinkageError e) {
       throw Scheduler.broken(new IllegalStateException("cannot rewrite " + name, e));
     }
+  }
+
+  static boolean rewrites(String name, boolean jdk) {
+    return (!jdk || startsWithAny(name, JDK)) && !startsWithAny(name, UNCHANGED);
   }
 
   private static boolean startsWithAny(String name, List<String> prefixes) {

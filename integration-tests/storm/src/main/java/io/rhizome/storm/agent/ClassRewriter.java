@@ -15,16 +15,18 @@ import net.bytebuddy.jar.asm.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the hooks to one class. Outside the JDK it also hands monitors to {@link Monitors}, and
- * writes no stack map for that, so the JVM must not verify those classes.
+ * Applies the hooks to one class. Outside the JDK it also hands monitors to {@link Monitors}. The
+ * JVM verifies each class that an agent has changed, so stack maps must stay right.
  */
 final class ClassRewriter extends ClassVisitor {
   private static final String MONITORS = "io/rhizome/storm/jvm/Monitors";
+  private static final Set<String> MONITOR_METHODS = Set.of("wait", "notify", "notifyAll");
 
   private final Hooks hooks;
   private final boolean jdk;
   private final String type;
   private final Set<String> unseen;
+  private boolean hasStackMaps;
   private boolean changed;
 
   private ClassRewriter(ClassWriter next, Hooks hooks, boolean jdk, String type) {
@@ -40,12 +42,27 @@ final class ClassRewriter extends ClassVisitor {
     ClassReader reader = new ClassReader(bytes);
     ClassWriter writer = new ClassWriter(reader, 0);
     ClassRewriter rewriter = new ClassRewriter(writer, hooks, jdk, reader.getClassName());
-    reader.accept(rewriter, jdk ? 0 : ClassReader.SKIP_FRAMES);
+    reader.accept(rewriter, 0);
     if (!rewriter.unseen.isEmpty()) {
       throw new IllegalStateException(
           "hooks name methods that the class lacks: " + rewriter.unseen);
     }
     return rewriter.changed ? writer.toByteArray() : null;
+  }
+
+  @Override
+  public void visit(
+      int version,
+      int access,
+      String name,
+      @Nullable String signature,
+      @Nullable String parent,
+      String @Nullable [] interfaces) {
+    int major = version & 0xffff;
+    hasStackMaps = major >= Opcodes.V1_6;
+    // A static method locks its class, which older formats cannot load as a constant.
+    super.visit(
+        major < Opcodes.V1_5 ? Opcodes.V1_5 : version, access, name, signature, parent, interfaces);
   }
 
   @Override
@@ -117,7 +134,7 @@ final class ClassRewriter extends ClassVisitor {
         callWithArguments(before, 0);
       }
       if (locked != null) {
-        callOnOwnMonitor("enter");
+        enterOwnMonitor();
         mv.visitLabel(locked);
       }
     }
@@ -134,7 +151,7 @@ final class ClassRewriter extends ClassVisitor {
           castResult(after, Type.getReturnType(descriptor));
         }
         if (locked != null) {
-          callOnOwnMonitor("exit");
+          exitOwnMonitor();
         }
       }
       super.visitInsn(opcode);
@@ -146,7 +163,10 @@ final class ClassRewriter extends ClassVisitor {
         Label thrown = new Label();
         mv.visitLabel(thrown);
         mv.visitTryCatchBlock(locked, thrown, thrown, null);
-        callOnOwnMonitor("exit");
+        if (hasStackMaps) {
+          mv.visitFrame(Opcodes.F_FULL, 0, null, 1, new Object[] {"java/lang/Throwable"});
+        }
+        exitOwnMonitor();
         mv.visitInsn(Opcodes.ATHROW);
       }
       super.visitMaxs(stack + EXTRA_STACK, locals);
@@ -192,7 +212,9 @@ final class ClassRewriter extends ClassVisitor {
       }
     }
 
-    private Hooks.@Nullable Bound inPlaceOf(String owner, String name, String called) {
+    private Hooks.@Nullable Bound inPlaceOf(String receiver, String name, String called) {
+      // A call of Object's method names the receiver's type if that is an interface.
+      String owner = MONITOR_METHODS.contains(name) ? "java/lang/Object" : receiver;
       Hooks.Bound hook = hooks.find(Hook.Kind.EVERY_CALL, owner, name, called);
       return hook != null || jdk ? hook : hooks.find(Hook.Kind.CALL, owner, name, called);
     }
@@ -221,13 +243,18 @@ final class ClassRewriter extends ClassVisitor {
       }
     }
 
-    private void callOnOwnMonitor(String action) {
+    private void enterOwnMonitor() {
       if (isStatic) {
         mv.visitLdcInsn(Type.getObjectType(type));
       } else {
         mv.visitVarInsn(Opcodes.ALOAD, 0);
       }
-      callMonitors(action);
+      callMonitors("enter");
+    }
+
+    /** Passes no monitor, because optimized code may have reused the variable {@code this}. */
+    private void exitOwnMonitor() {
+      mv.visitMethodInsn(Opcodes.INVOKESTATIC, MONITORS, "exitLast", "()V", false);
     }
 
     private void callMonitors(String action) {

@@ -70,6 +70,10 @@ final class Hooks {
     return classes;
   }
 
+  List<Bound> all() {
+    return byName.values().stream().flatMap(List::stream).toList();
+  }
+
   /** Returns the methods of a class whose bodies have hooks, as name and descriptor. */
   Set<String> hookedMethods(String owner) {
     return hookedMethods.getOrDefault(owner, Set.of());

@@ -5,6 +5,7 @@ import static io.rhizome.storm.jvm.Hook.Kind.AFTER;
 import static io.rhizome.storm.jvm.Hook.Kind.BEFORE;
 import static io.rhizome.storm.jvm.Hook.Kind.BODY;
 import static io.rhizome.storm.jvm.Hook.Kind.CALL;
+import static io.rhizome.storm.jvm.Hook.Kind.FIELD;
 
 import io.rhizome.storm.jvm.Hook;
 import io.rhizome.storm.jvm.Host;
@@ -46,13 +47,13 @@ public final class DiskHooks {
   private static final String CHANNEL = "sun/nio/ch/FileChannelImpl.";
   private static final String FILE = "java/io/RandomAccessFile.";
   private static final String ATTRIBUTES = "[Ljava/nio/file/attribute/FileAttribute;";
-  private static final String OPEN = "(Ljava/nio/file/Path;Ljava/util/Set;" + ATTRIBUTES + ")";
   private static final String FROM_TO =
       "(Ljava/nio/file/Path;Ljava/nio/file/Path;[Ljava/nio/file/CopyOption;)V";
   private static final String OPEN_CHANNEL =
-      PROVIDER + "newFileChannel" + OPEN + "Ljava/nio/channels/FileChannel;";
-  private static final String OPEN_BYTES =
-      PROVIDER + "newByteChannel" + OPEN + "Ljava/nio/channels/SeekableByteChannel;";
+      PROVIDER
+          + "newFileChannel(Ljava/nio/file/Path;Ljava/util/Set;"
+          + ATTRIBUTES
+          + ")Ljava/nio/channels/FileChannel;";
   private static final String OPEN_FILE = FILE + "<init>(Ljava/io/File;Ljava/lang/String;Z)V";
   private static final String LIST =
       PROVIDER
@@ -80,9 +81,7 @@ public final class DiskHooks {
 
   private DiskHooks() {}
 
-  @Hook(
-      kind = BEFORE,
-      of = {OPEN_CHANNEL, OPEN_BYTES})
+  @Hook(kind = BEFORE, of = OPEN_CHANNEL)
   public static void beforeOpen(Object provider, Path path, Set<? extends OpenOption> options)
       throws IOException {
     hideKernel(provider, path);
@@ -96,9 +95,7 @@ public final class DiskHooks {
     }
   }
 
-  @Hook(
-      kind = AFTER,
-      of = {OPEN_CHANNEL, OPEN_BYTES})
+  @Hook(kind = AFTER, of = OPEN_CHANNEL)
   public static Object afterOpen(
       Object channel, Object provider, Path path, Set<? extends OpenOption> options)
       throws IOException {
@@ -215,6 +212,14 @@ public final class DiskHooks {
     }
   }
 
+  /** The kernel would copy between two files without a write that the disk sees. */
+  @Hook(
+      kind = FIELD,
+      of = {CHANNEL + "transferToDirectNotSupported", CHANNEL + "transferFromDirectNotSupported"})
+  public static boolean copiesByWrites() {
+    return true;
+  }
+
   /** A negative position stands for the channel's own. */
   private static void writeRange(FileChannel channel, long position, long length)
       throws IOException {
@@ -233,13 +238,12 @@ public final class DiskHooks {
     }
   }
 
-  @Hook(kind = CALL, of = FILE + "setLength(J)V")
+  @Hook(kind = BEFORE, of = FILE + "setLength(J)V")
   public static void setLength(RandomAccessFile file, long size) throws IOException {
     Opened opened = OPENED.get(file);
     if (opened != null) {
       opened.file.beforeResize(opened.path, file.length(), size);
     }
-    file.setLength(size);
   }
 
   @Hook(kind = BODY, of = CHANNEL + "force(Z)V")

@@ -3,7 +3,6 @@ package io.rhizome.storm.jvm;
 
 import java.util.Objects;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,13 +11,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CipherHooks {
   private static @Nullable BiConsumer<long[], long[]> multiplier;
-  private static @Nullable BiFunction<Object, byte[], Object> pointMultiplier;
+  private static @Nullable PointMultiplier pointMultiplier;
+
+  /** Computes what the JDK's {@code ECOperations.multiply} does. */
+  @FunctionalInterface
+  public interface PointMultiplier {
+    Object multiply(Object operations, Object point, byte[] factor);
+  }
 
   private CipherHooks() {}
 
   /** Sets the two multiplications. This package cannot see the library that has them. */
-  public static void install(
-      BiConsumer<long[], long[]> inField, BiFunction<Object, byte[], Object> onCurve) {
+  public static void install(BiConsumer<long[], long[]> inField, PointMultiplier onCurve) {
     multiplier = inField;
     pointMultiplier = onCurve;
   }
@@ -29,7 +33,7 @@ public final class CipherHooks {
           "sun/security/ec/ECOperations.multiply(Lsun/security/ec/point/AffinePoint;[B)"
               + "Lsun/security/ec/point/MutablePoint;")
   public static Object multiplyPoint(Object operations, Object point, byte[] factor) {
-    return Objects.requireNonNull(pointMultiplier).apply(point, factor);
+    return Objects.requireNonNull(pointMultiplier).multiply(operations, point, factor);
   }
 
   @Hook(kind = Hook.Kind.BODY, of = "com/sun/crypto/provider/GHASH.blockMult([J[J)V")

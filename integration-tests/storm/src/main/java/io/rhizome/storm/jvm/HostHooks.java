@@ -88,7 +88,7 @@ public final class HostHooks {
 
   @Hook(kind = BEFORE, of = "java/lang/ProcessBuilder.start()Ljava/lang/Process;")
   public static void refuseProgram(ProcessBuilder program) throws IOException {
-    throw new IOException("a virtual host has no program " + program.command().get(0));
+    throw new IOException("a virtual host has no program " + program.command().getFirst());
   }
 
   @Hook(kind = CALL, of = "java/net/InetAddress.getLocalHost()Ljava/net/InetAddress;")
@@ -117,7 +117,7 @@ public final class HostHooks {
       kind = BEFORE,
       of = {
         "sun/nio/ch/Net.socket(Ljava/net/ProtocolFamily;Z)Ljava/io/FileDescriptor;",
-        "sun/nio/ch/Net.serverSocket(Ljava/net/ProtocolFamily;Z)Ljava/io/FileDescriptor;"
+        "sun/nio/ch/Net.serverSocket(Ljava/net/ProtocolFamily;)Ljava/io/FileDescriptor;"
       })
   public static void refuseRealSocket() throws SocketException {
     throw new SocketException("a virtual host has only the sockets of its SelectorProvider");

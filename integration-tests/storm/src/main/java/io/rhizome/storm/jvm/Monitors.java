@@ -51,6 +51,15 @@ public final class Monitors {
     }
   }
 
+  /** Ends a synchronized method, whose monitor is the last that the thread has entered. */
+  public static void exitLast() {
+    VirtualThread self = Scheduler.self();
+    if (self != null) {
+      self.monitors.removeLast();
+      wakeBlocked();
+    }
+  }
+
   @Hook(kind = CALL, of = "java/lang/Thread.holdsLock(Ljava/lang/Object;)Z")
   public static boolean holdsLock(Object monitor) {
     return holds(Objects.requireNonNull(Scheduler.self()), monitor);
@@ -82,8 +91,8 @@ public final class Monitors {
 
   private static void awaitNanos(Object monitor, long nanos) throws InterruptedException {
     VirtualThread self = Objects.requireNonNull(Scheduler.self());
-    int entries = 0;
-    for (; holds(self, monitor); entries++) {
+    List<Object> held = List.copyOf(self.monitors);
+    while (holds(self, monitor)) {
       exit(monitor);
     }
     Waiter waiter = new Waiter(self, monitor);
@@ -92,9 +101,10 @@ public final class Monitors {
       ThreadHooks.awaitCondition(self, nanos, () -> !WAITERS.contains(waiter));
     } finally {
       WAITERS.remove(waiter);
-      for (; entries > 0; entries--) {
-        enter(monitor);
-      }
+      enter(monitor);
+      // Restores the number and the order of the entries.
+      self.monitors.clear();
+      self.monitors.addAll(held);
     }
   }
 

@@ -94,12 +94,12 @@ public final class Scheduler {
 
   /** Returns a thread of the world that has not ended, or null for any other. */
   static @Nullable VirtualThread find(Thread thread) {
-    return self() == null ? null : THREADS.get(thread.getId());
+    return self() == null ? null : THREADS.get(thread.threadId());
   }
 
   static VirtualThread register(Thread thread, VirtualProcess process) {
     VirtualThread added = new VirtualThread(thread, process);
-    THREADS.put(thread.getId(), added);
+    THREADS.put(thread.threadId(), added);
     return added;
   }
 
@@ -148,7 +148,7 @@ public final class Scheduler {
 
   /** Gives up the turn of a thread that ends. */
   static void end(VirtualThread self) {
-    THREADS.remove(self.thread.getId());
+    THREADS.remove(self.thread.threadId());
     self.joiners.forEach(Scheduler::wake);
     handOver(self);
   }

@@ -38,7 +38,7 @@ public final class SeededRandom extends SecureRandomSpi {
   /** Returns the state of a thread's generator, which may differ long before an event does. */
   static String describe(Thread thread) {
     try {
-      return thread.getId() + " " + field(Thread.class, "threadLocalRandomSeed").getLong(thread);
+      return thread.threadId() + " " + field(Thread.class, "threadLocalRandomSeed").getLong(thread);
     } catch (ReflectiveOperationException e) {
       throw Scheduler.broken(e);
     }

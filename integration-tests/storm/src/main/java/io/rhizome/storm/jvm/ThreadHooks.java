@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.jvm;
 
-import static io.rhizome.storm.jvm.Hook.Kind.BEFORE;
+import static io.rhizome.storm.jvm.Hook.Kind.AFTER;
+import static io.rhizome.storm.jvm.Hook.Kind.BODY;
 import static io.rhizome.storm.jvm.Hook.Kind.CALL;
 import static io.rhizome.storm.jvm.Hook.Kind.EVERY_CALL;
 import static io.rhizome.storm.jvm.Hook.Kind.FIELD;
 
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -19,10 +21,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Hands the start, the waits and the end of threads to the {@link Scheduler}. The locks, queues,
  * futures and pools of {@code java.util.concurrent} run unchanged, because all of them wait through
- * {@link LockSupport}.
+ * {@link LockSupport} or the two methods of {@code Unsafe} behind it.
  */
 public final class ThreadHooks {
   private static final String PARKING = "java/util/concurrent/locks/LockSupport.";
+  private static final String UNSAFE = "jdk/internal/misc/Unsafe.";
   private static final String THREAD = "java/lang/Thread.";
   private static final long YIELD_NANOS = 20_000;
   private static final Set<String> CLEANERS =
@@ -51,11 +54,22 @@ public final class ThreadHooks {
     }
     VirtualThread added = Scheduler.find(thread);
     if (added == null) {
-      boolean shared = thread instanceof ForkJoinWorkerThread;
+      boolean shared =
+          thread instanceof ForkJoinWorkerThread worker
+              && worker.getPool().equals(ForkJoinPool.commonPool());
       added = Scheduler.register(thread, shared ? Scheduler.SHARED : self.process);
     }
     added.waits = true;
     Scheduler.wake(added);
+  }
+
+  /** Gives each virtual thread of Java a real one, because the scheduler knows no carriers. */
+  @Hook(
+      kind = BODY,
+      of =
+          "java/lang/ThreadBuilders.newVirtualThread(Ljava/util/concurrent/Executor;Ljava/lang/String;ILjava/lang/Runnable;)Ljava/lang/Thread;")
+  public static Thread newThread(Object carriers, @Nullable String name, int flags, Runnable task) {
+    return Thread.ofPlatform().name(Objects.requireNonNullElse(name, "")).daemon().unstarted(task);
   }
 
   /** Starts a thread outside the world. */
@@ -67,7 +81,7 @@ public final class ThreadHooks {
     }
   }
 
-  @Hook(kind = BEFORE, of = THREAD + "exit()V")
+  @Hook(kind = AFTER, of = THREAD + "exit()V")
   public static void exit() {
     VirtualThread self = Scheduler.self();
     if (self != null) {
@@ -98,11 +112,20 @@ public final class ThreadHooks {
 
   @Hook(kind = CALL, of = THREAD + "join(J)V")
   public static void join(Thread thread, long millis) throws InterruptedException {
+    joinNanos(thread, millis == 0 ? Scheduler.FOREVER : TimeUnit.MILLISECONDS.toNanos(millis));
+  }
+
+  @Hook(kind = CALL, of = THREAD + "join(Ljava/time/Duration;)Z")
+  public static boolean join(Thread thread, Duration limit) throws InterruptedException {
+    joinNanos(thread, TimeUnit.NANOSECONDS.convert(limit));
+    return !isAlive(thread);
+  }
+
+  private static void joinNanos(Thread thread, long nanos) throws InterruptedException {
     VirtualThread other = Scheduler.find(thread);
     if (other != null) {
       VirtualThread self = Objects.requireNonNull(Scheduler.self());
       other.joiners.add(self);
-      long nanos = millis == 0 ? Scheduler.FOREVER : TimeUnit.MILLISECONDS.toNanos(millis);
       awaitCondition(self, nanos, () -> !isAlive(thread));
     }
   }
@@ -110,6 +133,11 @@ public final class ThreadHooks {
   @Hook(kind = CALL, of = THREAD + "sleep(J)V")
   public static void sleep(long millis) throws InterruptedException {
     sleep(TimeUnit.MILLISECONDS, millis);
+  }
+
+  @Hook(kind = CALL, of = THREAD + "sleep(Ljava/time/Duration;)V")
+  public static void sleep(Duration time) throws InterruptedException {
+    sleep(TimeUnit.NANOSECONDS, TimeUnit.NANOSECONDS.convert(time));
   }
 
   @Hook(kind = CALL, of = "java/util/concurrent/TimeUnit.sleep(J)V")
@@ -164,6 +192,11 @@ public final class ThreadHooks {
     release(thread);
   }
 
+  @Hook(kind = EVERY_CALL, of = UNSAFE + "unpark(Ljava/lang/Object;)V")
+  public static void unpark(Object unsafe, @Nullable Object thread) {
+    unpark((Thread) thread);
+  }
+
   /** Gives a thread its permit, as the kernel does when a socket has news. */
   public static void release(@Nullable Thread thread) {
     VirtualThread other = thread == null ? null : Scheduler.find(thread);
@@ -183,6 +216,16 @@ public final class ThreadHooks {
   @Hook(kind = EVERY_CALL, of = PARKING + "park(Ljava/lang/Object;)V")
   public static void park(Object blocker) {
     park();
+  }
+
+  /** The time is a date in milliseconds, or else a span in nanoseconds, with 0 for no limit. */
+  @Hook(kind = EVERY_CALL, of = UNSAFE + "park(ZJ)V")
+  public static void park(Object unsafe, boolean isDate, long time) {
+    if (isDate) {
+      parkUntil(time);
+    } else {
+      parkNanos(time == 0 ? Scheduler.FOREVER : time);
+    }
   }
 
   @Hook(kind = EVERY_CALL, of = PARKING + "parkNanos(Ljava/lang/Object;J)V")
@@ -213,17 +256,13 @@ public final class ThreadHooks {
     parkNanos(TimeUnit.MILLISECONDS.toNanos(millis - HostHooks.currentTimeMillis()));
   }
 
-  /** Gives each process its own timer for the time limits of {@link CompletableFuture}. */
-  @Hook(kind = FIELD, of = "java/util/concurrent/CompletableFuture$Delayer.delayer")
-  public static Object delayer() {
-    return VirtualProcess.current()
-        .own(
-            "delayer",
-            () -> {
-              ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
-              timer.setRemoveOnCancelPolicy(true);
-              return timer;
-            });
+  /**
+   * Gives each process its own pool for the tasks and time limits of {@link CompletableFuture}. It
+   * has one worker, as the common pool has on a machine with one or two cores.
+   */
+  @Hook(kind = FIELD, of = "java/util/concurrent/CompletableFuture.ASYNC_POOL")
+  public static Object asyncPool() {
+    return VirtualProcess.current().own("async-pool", () -> new ForkJoinPool(1));
   }
 
   @Hook(kind = CALL, of = "java/lang/Runtime.addShutdownHook(Ljava/lang/Thread;)V")
