@@ -132,7 +132,7 @@ public final class Campaign implements Callable<Integer> {
       for (int running = 0; running > 0 || unplayed.hasNext(); running--) {
         for (; running < parallel && unplayed.hasNext(); running++) {
           long seed = unplayed.next();
-          var unused =
+          var _ =
               played.submit(() -> {
                 playAndShrink(seed);
                 return seed;

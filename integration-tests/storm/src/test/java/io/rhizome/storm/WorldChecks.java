@@ -93,7 +93,7 @@ public final class WorldChecks implements Scenario {
         host.start(
             "main",
             () -> {
-              var unused =
+              var _ =
                   Executors.newSingleThreadScheduledExecutor()
                       .scheduleWithFixedDelay(
                           () -> {
@@ -125,7 +125,7 @@ public final class WorldChecks implements Scenario {
     List<String> late = new ArrayList<>();
     Runnable main =
         () -> {
-          var unused =
+          var _ =
               new CompletableFuture<String>()
                   .completeOnTimeout("late", 1, TimeUnit.HOURS)
                   .thenAcceptAsync(word -> late.add(word + " at " + Host.current()));
@@ -187,7 +187,9 @@ public final class WorldChecks implements Scenario {
         failure(() -> Files.writeString(disk.root().resolve("new"), "x")).contains("No space left"),
         "a full disk refuses");
     try (FileChannel from = FileChannel.open(file);
-        FileChannel to = FileChannel.open(disk.root().resolve("new"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        FileChannel to =
+            FileChannel.open(
+                disk.root().resolve("new"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       check(
           world,
           failure(() -> from.transferTo(0, from.size(), to)).contains("No space left"),

@@ -112,7 +112,7 @@ public final class Certificates implements Activity {
             .sslContext(GrpcSslContexts.forClient().trustManager(authorities.toFile()).build())
             .build();
     try {
-      var unused =
+      var _ =
           HealthGrpc.newBlockingStub(channel)
               .withDeadlineAfter(PAUSE.toSeconds(), TimeUnit.SECONDS)
               .check(HealthCheckRequest.getDefaultInstance());
@@ -144,7 +144,7 @@ public final class Certificates implements Activity {
         .flatMap(listed -> listed.find("certificate-expiry", node.name()))
         .filter(problem -> problem.summary().contains("renewers have left"))
         .isPresent()) {
-      var unused = stage.mesh().operate(node, "node", "certify", "--due");
+      var _ = stage.mesh().operate(node, "node", "certify", "--due");
     }
   }
 }

@@ -58,7 +58,7 @@ public final class OllamaCopies implements Activity {
   }
 
   private void attach(Ollama ollama, MeshNode node) {
-    var unused = world.spawn("ollama", () -> keepRunning(ollama, node));
+    var _ = world.spawn("ollama", () -> keepRunning(ollama, node));
     world.pass(Duration.ofSeconds(1));
     stage.mesh().operate(node, "engine", "add", "http://127.0.0.1:" + Ollama.PORT).orThrow();
     stage.noteEngine(node);

@@ -88,7 +88,7 @@ public final class Pairing implements Activity {
         Identity.loadOrCreate(
             stage.mesh().operatorKey().resolveSibling("paired-" + machine + ".key"));
     try {
-      var unused =
+      var _ =
           redeemer.redeem(key, PairingPurpose.JOIN, machine, new PrintWriter(Writer.nullWriter()));
       winners.add(machine);
     } catch (IOException e) {

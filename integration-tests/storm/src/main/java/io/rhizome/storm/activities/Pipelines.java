@@ -126,7 +126,7 @@ public final class Pipelines implements Activity {
   @Override
   public void run() throws Exception {
     var watching = world.spawn("pipeline commands", this::watch);
-    var unused = world.spawn("sensors", sensors::publish);
+    var _ = world.spawn("sensors", sensors::publish);
     var breaking = world.spawn("sensor faults", sensors::run);
     stage.repeat(PAUSE, world.random("publisher"), this::publish);
     watching.join();

@@ -111,7 +111,7 @@ public final class Serving implements Activity {
   public void run() throws Exception {
     for (int i = 0; i < (stage.isSmall() ? CLIENTS / 2 : CLIENTS); i++) {
       Random random = world.random("client " + i);
-      var unused = world.spawn("client", () -> sendOverRest(random));
+      var _ = world.spawn("client", () -> sendOverRest(random));
     }
     CompletableFuture<Void> upgrading = world.spawn("upgrade", upgrade::run);
     Random random = world.random("grpc client");

@@ -110,7 +110,7 @@ public final class Agent implements ClassFileTransformer {
 
   private void rewriteOnce() {
     try (InputStream in = Object.class.getResourceAsStream("Thread.class")) {
-      var unused = ClassRewriter.rewrite(in.readAllBytes(), HOOKS, false);
+      var _ = ClassRewriter.rewrite(in.readAllBytes(), HOOKS, false);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -87,7 +87,7 @@ public final class ConnectProxy {
       client.pipeline().replace(this, "copy", new Copy(server.channel()));
       server.addListener(connected -> {
         if (connected.isSuccess()) {
-          var unused = answer(client, "200 Connection established");
+          var _ = answer(client, "200 Connection established");
         } else {
           answer(client, "502 Bad Gateway").addListener(ChannelFutureListener.CLOSE);
         }
@@ -105,17 +105,17 @@ public final class ConnectProxy {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) {
-      var unused = to.writeAndFlush(bytes);
+      var _ = to.writeAndFlush(bytes);
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-      var unused = to.close();
+      var _ = to.close();
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      var unused = context.close();
+      var _ = context.close();
     }
   }
 }

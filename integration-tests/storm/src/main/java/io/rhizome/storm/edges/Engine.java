@@ -156,12 +156,12 @@ public final class Engine {
     Runnable send =
         () -> {
           if (!tokens.hasNext()) {
-            var unused = out.tryWrite(HttpData.ofUtf8(format.end(promptTokens)));
+            var _ = out.tryWrite(HttpData.ofUtf8(format.end(promptTokens)));
             out.close();
           } else if (out.tryWrite(HttpData.ofUtf8(format.event(tokens.next())))) {
             sendLater(context, out, format, promptTokens, tokens);
           }
         };
-    var unused = context.eventLoop().schedule(send, TOKEN_TIME.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = context.eventLoop().schedule(send, TOKEN_TIME.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

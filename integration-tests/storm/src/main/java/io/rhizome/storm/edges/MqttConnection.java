@@ -101,7 +101,7 @@ final class MqttConnection extends ByteToMessageDecoder {
   }
 
   void close() {
-    var unused = channel.close();
+    var _ = channel.close();
   }
 
   /** Netty logs any other failure, with its stack trace. */
@@ -119,7 +119,7 @@ final class MqttConnection extends ByteToMessageDecoder {
     for (; left > 0x7F; left >>>= 7) {
       packet.writeByte((left & 0x7F) | 0x80);
     }
-    var unused = channel.writeAndFlush(packet.writeByte(left).writeBytes(body));
+    var _ = channel.writeAndFlush(packet.writeByte(left).writeBytes(body));
   }
 
   private ByteBuf writeProperties(ByteBuf out, byte... properties) {

@@ -95,7 +95,7 @@ public final class StandIn {
    * Returns a fault that kills the server for the seconds around a full minute, when nodes report.
    */
   public Fault blip() {
-    return (unused, random) -> {
+    return (_, random) -> {
       World world = stage.world();
       long minuteMillis = Duration.ofMinutes(1).toMillis();
       world.pass(

@@ -154,6 +154,7 @@ public final class Monitors {
     return lastEntry(thread, monitor) >= 0;
   }
 
+  @SuppressWarnings("ReferenceEquality") // A monitor is an identity.
   private static int lastEntry(VirtualThread thread, Object monitor) {
     int entry = thread.monitors.size() - 1;
     while (entry >= 0 && thread.monitors.get(entry) != monitor) {

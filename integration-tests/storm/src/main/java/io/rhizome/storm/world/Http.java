@@ -47,7 +47,7 @@ public final class Http {
 
   private WebClientRequestPreparation prepare(String url) {
     String address = URI.create(url).getHost();
-    return clients.computeIfAbsent(address, unused -> newClient()).prepare();
+    return clients.computeIfAbsent(address, _ -> newClient()).prepare();
   }
 
   private static WebClient newClient() {

@@ -55,7 +55,8 @@ final class HooksTest {
                   .filter(field -> field.flags().has(AccessFlag.STATIC))
                   .anyMatch(field -> field.fieldName().equalsString(hook.name()));
       case BODY, BEFORE, AFTER ->
-          Agent.rewrites(owner, jdk) && method.filter(found -> found.code().isPresent()).isPresent();
+          Agent.rewrites(owner, jdk)
+              && method.filter(found -> found.code().isPresent()).isPresent();
       case CALL, EVERY_CALL -> method.isPresent() || inherits(hook, type);
     };
   }

@@ -72,7 +72,7 @@ final class PlacementScenario implements Scenario {
           holders.add(ScriptedMesh.number(copy.path("node").asText()));
         }
       }
-      assertThat(holders).hasSize(2).matches(unused -> condition.test(holders));
+      assertThat(holders).hasSize(2).matches(_ -> condition.test(holders));
     });
     return holders;
   }

@@ -307,7 +307,7 @@ final class ScriptedMesh implements AutoCloseable {
   }
 
   private void onLog(Host host, String message) {
-    logs.computeIfAbsent(host, unused -> new ArrayList<>()).add(message);
+    logs.computeIfAbsent(host, _ -> new ArrayList<>()).add(message);
     for (Watch watch : watches) {
       Matcher found = watch.line().matcher(message);
       if (watch.host().equals(host) && found.find()) {

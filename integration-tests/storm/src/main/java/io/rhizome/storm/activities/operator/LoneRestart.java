@@ -40,7 +40,7 @@ record LoneRestart(Ledger ledger, PolicyWatch watch) implements Fault {
     others.remove(lone);
     Outage brief = stage.record(ProcessFaults.cutPower(stage, List.of(lone), random));
     Outage lasting = ProcessFaults.cutPower(stage, others, random);
-    var unused = stage.world().spawn("lone-restart", () -> brief.end(stage.world()));
+    var _ = stage.world().spawn("lone-restart", () -> brief.end(stage.world()));
     return Optional.of(lasting);
   }
 }
