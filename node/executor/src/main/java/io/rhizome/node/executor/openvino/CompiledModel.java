@@ -128,12 +128,14 @@ final class CompiledModel implements AutoCloseable {
   }
 
   /**
-   * Runs one call. Blocks. OpenVINO looks for an abort before each operator.
+   * Runs one call. Blocks. A call that has begun is never aborted: OpenVINO would leave some
+   * operators with its shapes, and run the next call with buffers of the wrong size.
    *
    * @param onCaller true to compute on the calling thread, and false on a free stream's thread
    */
   List<Tensor> run(List<Tensor> inputs, StopSignal stop, boolean onCaller)
       throws InferenceException {
+    stop.check();
     long request = takeRequest();
     // Decoded images are in native memory already, and OpenVINO does not modify inputs.
     List<ByteBuffer> buffers =
@@ -144,7 +146,7 @@ final class CompiledModel implements AutoCloseable {
       for (int i = 0; i < inputs.size(); i++) {
         setInput(request, inputs.get(i), buffers.get(i));
       }
-      compute(request, stop, onCaller);
+      compute(request, onCaller);
       return readOutputs(request);
     } finally {
       Reference.reachabilityFence(buffers);
@@ -187,25 +189,13 @@ final class CompiledModel implements AutoCloseable {
     return name;
   }
 
-  private static void compute(long request, StopSignal stop, boolean onCaller)
-      throws InferenceException {
-    int status;
-    stop.check();
-    stop.setAbort(() -> OpenVinoApi.inferRequestCancel(request));
-    try {
-      if (onCaller) {
-        status = OpenVinoApi.inferRequestInfer(request);
-      } else {
-        status = OpenVinoApi.inferRequestStartAsync(request);
-        status = status == 0 ? OpenVinoApi.inferRequestWait(request) : status;
-      }
-    } finally {
-      stop.setAbort(null);
+  private static void compute(long request, boolean onCaller) throws InferenceException {
+    if (onCaller) {
+      check(OpenVinoApi.inferRequestInfer(request), Code.MODEL_FAILED);
+    } else {
+      check(OpenVinoApi.inferRequestStartAsync(request), Code.MODEL_FAILED);
+      check(OpenVinoApi.inferRequestWait(request), Code.MODEL_FAILED);
     }
-    if (status != 0) {
-      stop.check();
-    }
-    check(status, Code.MODEL_FAILED);
   }
 
   private List<Tensor> readOutputs(long request) throws InferenceException {

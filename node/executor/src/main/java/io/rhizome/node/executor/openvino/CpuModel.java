@@ -169,7 +169,7 @@ final class CpuModel implements SecondRuntime.Candidate {
       requireNoFailure();
       return outputs;
     } catch (InferenceException e) {
-      if (e.code() == Code.MODEL_FAILED) {
+      if (e.code() == Code.MODEL_FAILED || e.code() == Code.OUT_OF_MEMORY) {
         hasFailed = true;
       }
       throw e;

@@ -142,8 +142,6 @@ final class OpenVinoApi {
 
   static native int inferRequestWait(long request);
 
-  static native int inferRequestCancel(long request);
-
   static native void inferRequestFree(long request);
 
   /** The C function takes the rank and the dimensions as one struct, in the same two registers. */

@@ -38,6 +38,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -142,22 +143,45 @@ class OpenVinoTest {
     }
   }
 
-  @Test
-  void aCancelledCallLeavesTheModelUsable() throws Exception {
-    try (Candidate model = openVino.load(ENCODER, RESOURCES, scratch, new Settings(false, false))) {
-      List<Tensor> before = model.run(tokens(5));
-      int[] looks = {0};
+  /** An aborted call would leave some operators with its shapes, and break the next call. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aCancelledCallLeavesTheModelUsable(int workers) throws Exception {
+    try (Candidate model =
+        new OpenVino(libraries, workers)
+            .load(ENCODER, RESOURCES, scratch, new Settings(false, false))) {
+      model.complete();
+      List<Tensor> before = model.run(tokens(64));
 
-      try {
-        // The signal is raised after the first look, so the abort meets a request that is idle.
-        assertThat(model.run(tokens(5), new StopSignal(() -> looks[0]++ > 0))).isEqualTo(before);
-      } catch (InferenceException e) {
-        assertThat(e.code()).isEqualTo(Code.CANCELLED);
+      for (int round = 0; round < 20; round++) {
+        runAndCancel(model, tokens(512), 1 << round);
+        assertClose(model.run(tokens(64)), before, 1e-4f);
       }
       assertThatThrownBy(() -> model.run(tokens(5), new StopSignal(() -> true)))
           .isInstanceOfSatisfying(
               InferenceException.class, e -> assertThat(e.code()).isEqualTo(Code.CANCELLED));
-      assertThat(model.run(tokens(5))).isEqualTo(before);
+    }
+  }
+
+  /** Raises the call's signal after that many looks at it, most of them by another thread. */
+  private static void runAndCancel(LoadedModel model, List<Tensor> inputs, int looks)
+      throws InterruptedException {
+    AtomicLong looked = new AtomicLong();
+    StopSignal stop = new StopSignal(() -> looked.getAndIncrement() >= looks);
+    Thread client =
+        Thread.ofPlatform()
+            .start(() -> {
+              while (!Thread.interrupted()) {
+                stop.abortIfRaised();
+              }
+            });
+    try {
+      var _ = model.run(inputs, stop);
+    } catch (InferenceException e) {
+      assertThat(e.code()).isEqualTo(Code.CANCELLED);
+    } finally {
+      client.interrupt();
+      client.join();
     }
   }
 
