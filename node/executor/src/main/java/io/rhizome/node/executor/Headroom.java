@@ -166,6 +166,12 @@ public final class Headroom {
     }
   }
 
+  /** Returns the bytes that the calling thread has reserved; 0 if it has no reservation. */
+  public long reservedBytes() {
+    Lease lease = leases.get(Thread.currentThread());
+    return lease == null ? 0 : lease.bytes();
+  }
+
   /** Ends the reservation of the calling thread, if it has one. */
   public void release() {
     if (leases.remove(Thread.currentThread()) != null) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
+import io.rhizome.node.executor.Headroom;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ModelRuntime;
@@ -134,6 +135,7 @@ final class SwitchableModel implements LoadedModel {
     if (chosen == null || !hasTestedShape(inputs.get(0))) {
       return runOnReference(inputs, stop);
     }
+    long reservedBytes = Headroom.current().reservedBytes();
     String fault;
     try {
       List<Tensor> outputs = chosen.held().run(inputs, stop);
@@ -147,7 +149,7 @@ final class SwitchableModel implements LoadedModel {
       }
       fault = "failed a call: " + e.getMessage();
     }
-    List<Tensor> outputs = runOnReference(inputs, stop);
+    List<Tensor> outputs = runOnReference(inputs, stop, reservedBytes);
     if (!fault.isEmpty() && areFinite(outputs)) {
       String why = chosen.runtime().name() + " " + fault;
       if (dropFaster(why)) {
@@ -194,10 +196,25 @@ final class SwitchableModel implements LoadedModel {
 
   private List<Tensor> runOnReference(List<Tensor> inputs, StopSignal stop)
       throws InferenceException {
+    return runOnReference(inputs, stop, Headroom.current().reservedBytes());
+  }
+
+  /**
+   * Runs a call whose reservation may have ended, and makes that again.
+   *
+   * @param reservedBytes the working memory that was reserved for the call
+   */
+  private List<Tensor> runOnReference(List<Tensor> inputs, StopSignal stop, long reservedBytes)
+      throws InferenceException {
     while (true) {
       Held held = reference;
       if (held == null) {
+        // The reload may wait for the faster runtime's calls, and those for this reservation.
+        Headroom.current().release();
         held = reloadReference();
+      }
+      if (Headroom.current().reservedBytes() < reservedBytes) {
+        Headroom.current().reserve(0, reservedBytes);
       }
       List<Tensor> outputs = held.run(inputs, stop);
       if (outputs != null) {
