@@ -17,10 +17,11 @@ import java.util.stream.Stream;
  * memory of cards. Thread-safe.
  */
 final class DeviceMemory {
-  private final FreeMemory machine = new FreeMemory();
+  private final FreeMemory machine;
   private final GpuMonitor gpus;
 
-  DeviceMemory(GpuMonitor gpus) {
+  DeviceMemory(FreeMemory machine, GpuMonitor gpus) {
+    this.machine = machine;
     this.gpus = gpus;
   }
 

@@ -142,10 +142,20 @@ public final class LocalExecutor implements Executor {
       GpuMonitor gpus,
       ExecutorClocks clocks,
       java.util.concurrent.Executor starter) {
+    this(config, backends, gpus, new FreeMemory(), clocks, starter);
+  }
+
+  LocalExecutor(
+      ExecutorConfig config,
+      List<Backend> backends,
+      GpuMonitor gpus,
+      FreeMemory machine,
+      ExecutorClocks clocks,
+      java.util.concurrent.Executor starter) {
     this.config = config;
     this.clocks = clocks;
     this.gpus = gpus;
-    this.memory = new DeviceMemory(gpus);
+    this.memory = new DeviceMemory(machine, gpus);
     this.workers = new Workers(config.workers(), clocks.elapsed(), starter);
     this.working = new WorkingMemory(workers::setBlocked);
     this.backends = List.copyOf(backends);
@@ -236,7 +246,7 @@ public final class LocalExecutor implements Executor {
       discard(id, slot, new InferenceException(Code.UNLOADABLE, message, e));
     } finally {
       if (runtimeTrials != null) {
-        runtimeTrials.resume();
+        runtimeTrials.endLoad();
       }
     }
   }
@@ -249,10 +259,9 @@ public final class LocalExecutor implements Executor {
     }
     Backend backend = backend(manifest.engine());
     backend.start();
-    if (runtimeTrials != null
-        && runtimeTrials.heldBytes() > 0
-        && memory.free(Device.CPU) < trials.neededMemory(id, manifest, device)) {
-      runtimeTrials.giveWay();
+    if (runtimeTrials != null) {
+      boolean competes = device.usesMainMemory(gpus.latest());
+      runtimeTrials.beginLoad(competes ? trials.neededMemory(id, manifest, device) : 0);
     }
     memory.requireFor(manifest, device);
     long before = memory.usedBytes(device);

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +26,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +62,7 @@ final class RuntimeTrials implements AutoCloseable {
 
   private volatile @Nullable Attempt running;
   private volatile boolean closed;
+  private boolean loading;
 
   /**
    * Creates the queue without a thread.
@@ -112,7 +115,7 @@ final class RuntimeTrials implements AutoCloseable {
   }
 
   boolean isBusy() {
-    return running != null || !thread.getQueue().isEmpty();
+    return running != null || !waiting.isEmpty() || !thread.getQueue().isEmpty();
   }
 
   /** Returns the memory that the running trial has taken, and would give up for a load. */
@@ -121,23 +124,52 @@ final class RuntimeTrials implements AutoCloseable {
     return attempt == null
         ? 0
         : Math.max(
-            0, Math.min(attempt.neededBytes, memory.usedBytes(Device.CPU) - attempt.usedBefore));
+            0,
+            Math.min(attempt.neededBytes, memory.usedBytes(Device.CPU) - attempt.usedBefore.get()));
   }
 
-  /** Ends the running trial, and returns when its memory is free. Call {@link #resume} later. */
-  void giveWay() {
-    Attempt attempt = running;
-    if (attempt != null) {
+  /**
+   * Starts no trial until {@link #endLoad}. Ends the running one if the load does not fit beside
+   * all that it will take, and returns when its memory is free. Only one load may run at a time.
+   */
+  void beginLoad(long bytes) {
+    Attempt attempt;
+    synchronized (this) {
+      loading = true;
+      attempt = running;
+    }
+    if (attempt == null) {
+      return;
+    }
+    long untakenBytes = attempt.neededBytes - heldBytes();
+    if (memory.free(Device.CPU) - untakenBytes < bytes) {
       attempt.displaced = true;
       attempt.ended.join();
+    } else {
+      attempt.usedBefore.addAndGet(bytes);
     }
   }
 
   /** Queues the trials again that gave way. */
-  void resume() {
-    for (Attempt next = waiting.poll(); next != null; next = waiting.poll()) {
-      thread.execute(next);
+  void endLoad() {
+    List<Attempt> resumed;
+    synchronized (this) {
+      loading = false;
+      resumed = List.copyOf(waiting);
     }
+    // They leave the list last, so that isBusy stays true.
+    resumed.forEach(thread::execute);
+    resumed.forEach(waiting::remove);
+  }
+
+  /** Makes a trial the running one, or else lets it wait for the end of a load. */
+  private synchronized boolean begin(Attempt attempt) {
+    if (loading) {
+      waiting.add(attempt);
+    } else {
+      running = attempt;
+    }
+    return !loading;
   }
 
   /** Does not wait for the running trial, whose compilation may take a minute. */
@@ -163,7 +195,10 @@ final class RuntimeTrials implements AutoCloseable {
     private final long neededBytes;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile Optional<Verdict> earlier = Optional.empty();
-    private volatile long usedBefore;
+
+    /** The process's memory that is not the trial's, including that of loads beside it. */
+    private final AtomicLong usedBefore = new AtomicLong();
+
     private volatile boolean displaced;
     private boolean marked;
 
@@ -205,8 +240,10 @@ final class RuntimeTrials implements AutoCloseable {
         model.explain(earlier.get().reason());
         return;
       }
-      usedBefore = memory.usedBytes(Device.CPU);
-      running = this;
+      usedBefore.set(memory.usedBytes(Device.CPU));
+      if (!begin(this)) {
+        return;
+      }
       try {
         mark();
         decide();

@@ -24,6 +24,7 @@ import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
+import java.io.IOException;
 import java.nio.ByteOrder;
 import java.nio.LongBuffer;
 import java.nio.file.Files;
@@ -34,9 +35,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -55,6 +59,7 @@ class RuntimeTrialsTest {
   private final AtomicInteger compilations = new AtomicInteger();
   private final AtomicInteger secondCalls = new AtomicInteger();
   private final List<LocalExecutor> executors = new ArrayList<>();
+  private final List<String> loads = new CopyOnWriteArrayList<>();
   private volatile CompletableFuture<Void> compiled = CompletableFuture.completedFuture(null);
   private volatile long secondNanos = 50;
   private volatile float errorOf16Bits = 0.001f;
@@ -63,6 +68,13 @@ class RuntimeTrialsTest {
 
   @TempDir Path files;
   @TempDir Path state;
+  @TempDir Path proc;
+
+  /** Without a total, the reserve for requests does not depend on the heap's use. */
+  @BeforeEach
+  void aMachineWithATebibyteLeft() throws IOException {
+    Files.writeString(proc.resolve("meminfo"), "MemAvailable: " + (1L << 30) + " kB\n");
+  }
 
   @AfterEach
   void close() {
@@ -98,6 +110,7 @@ class RuntimeTrialsTest {
     @Override
     public LoadedModel load(Manifest manifest, Path directory, Device device) {
       openReferences.incrementAndGet();
+      loads.add(compiled.isDone() ? "alone" : "beside a compilation");
       return new LoadedModel() {
         @Override
         public List<Tensor> run(List<Tensor> inputs) {
@@ -176,6 +189,19 @@ class RuntimeTrialsTest {
 
   /** Starts an executor on the same state, and loads the model. */
   private LocalExecutor start(Map<String, String> parameters) throws Exception {
+    LocalExecutor executor = start();
+    await(executor.load(ID, writeModel(parameters), files, Device.CPU));
+    return executor;
+  }
+
+  private LocalExecutor start() {
+    ExecutorConfig config = new ExecutorConfig(2, 10).withRuntimeTrials(state);
+    LocalExecutor executor = clocks.start(config, new FreeMemory(proc, proc), new Reference());
+    executors.add(executor);
+    return executor;
+  }
+
+  private Manifest writeModel(Map<String, String> parameters) throws Exception {
     TaskFiles repository = TaskFiles.in(Path.of("src/test/resources/tasks/embedding"));
     TaskType type = TaskType.FEATURE_EXTRACTION;
     Map<String, byte[]> contents = new TreeMap<>();
@@ -189,23 +215,17 @@ class RuntimeTrialsTest {
       described.add(
           new Manifest.File(file.getKey(), file.getValue().length, Digest.sha256(file.getValue())));
     }
-    Manifest manifest =
-        new Manifest(
-            "m",
-            1,
-            "onnx",
-            described,
-            TOKENS,
-            HIDDEN,
-            new TreeMap<>(parameters),
-            List.of(),
-            List.of(),
-            type.describe(repository, TOKENS, HIDDEN));
-    LocalExecutor executor =
-        clocks.start(new ExecutorConfig(2, 10).withRuntimeTrials(state), new Reference());
-    executors.add(executor);
-    await(executor.load(ID, manifest, files, Device.CPU));
-    return executor;
+    return new Manifest(
+        "m",
+        1,
+        "onnx",
+        described,
+        TOKENS,
+        HIDDEN,
+        new TreeMap<>(parameters),
+        List.of(),
+        List.of(),
+        type.describe(repository, TOKENS, HIDDEN));
   }
 
   private static String choiceOf(LocalExecutor executor) {
@@ -324,6 +344,46 @@ class RuntimeTrialsTest {
 
     assertThat(choiceOf(start(Map.of()))).contains("not tried until the next load", "free memory");
     assertThat(compilations).hasValue(0);
+  }
+
+  @Test
+  void aLoadRunsBesideATrialIfBothFit() throws Exception {
+    compiled = new CompletableFuture<>();
+    LocalExecutor executor = start(Map.of());
+    Patience.await().until(() -> compilations.get() == 1);
+
+    await(executor.load(id("other"), writeModel(Map.of("threads", "1")), files, Device.CPU));
+    compiled.complete(null);
+
+    assertThat(choiceOf(executor)).startsWith("second bf16");
+    assertThat(compilations).hasValue(1);
+  }
+
+  @Test
+  void aTrialGivesWayToALoadThatNeedsTheMemoryWhichItHasYetToTake() throws Exception {
+    compiled = new CompletableFuture<>();
+    LocalExecutor executor = start();
+    Manifest other = writeModel(Map.of("threads", "1"));
+    neededBytes = executor.freeMemory(Device.CPU);
+    await(executor.load(ID, writeModel(Map.of()), files, Device.CPU));
+    Patience.await().until(() -> compilations.get() == 1);
+    loads.clear();
+
+    CompletionStage<Void> load = executor.load(id("other"), other, files, Device.CPU);
+    Patience.await().until(() -> !loads.isEmpty() || isALoadWaiting());
+    compiled.complete(null);
+    await(load);
+
+    assertThat(loads).containsExactly("alone");
+    assertThat(choiceOf(executor)).startsWith("second bf16");
+    assertThat(compilations).hasValue(2);
+  }
+
+  private static boolean isALoadWaiting() {
+    return Thread.getAllStackTraces().entrySet().stream()
+        .filter(thread -> thread.getKey().getState() == Thread.State.WAITING)
+        .flatMap(thread -> Stream.of(thread.getValue()))
+        .anyMatch(frame -> frame.getMethodName().equals("beginLoad"));
   }
 
   @Test

@@ -14,10 +14,15 @@ final class SteppedClocks {
 
   /** Starts an executor on these clocks. */
   LocalExecutor start(ExecutorConfig config, Backend... backends) {
+    return start(config, new FreeMemory(), backends);
+  }
+
+  LocalExecutor start(ExecutorConfig config, FreeMemory machine, Backend... backends) {
     return new LocalExecutor(
         config,
         List.of(backends),
         GpuMonitor.none(),
+        machine,
         new ExecutorClocks(elapsedNanos::get, cpuNanos::get),
         Runnable::run);
   }
