@@ -19,9 +19,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -167,7 +169,11 @@ final class RuntimeTrial {
       throw new RejectedException(
           Outcome.SLOWER, "took " + time + (isLarger ? " with twice the memory" : ""));
     }
-    compare(trying, samples.further(), agreement);
+    if (compare(trying, samples.further(), agreement) == 1) {
+      // A detector that finds nothing in noise would agree without showing its boxes.
+      throw new RejectedException(
+          Outcome.WRONG, "cannot be checked, because all test inputs get the same answer");
+    }
     return new Verdict(
         outcomeOf(settings), "test inputs took %s, with %s".formatted(time, agreement.describe()));
   }
@@ -191,16 +197,20 @@ final class RuntimeTrial {
     return clock.getAsLong() - start;
   }
 
-  private void compare(
-      ResidentModel trying, List<List<Tensor>> requests, RuntimeAgreement agreement)
+  /** Returns the number of different answers that the reference gave. */
+  private int compare(ResidentModel trying, List<List<Tensor>> requests, RuntimeAgreement agreement)
       throws RejectedException, InferenceException {
+    Set<Integer> answerHashes = new HashSet<>();
     for (List<Tensor> request : requests) {
-      Optional<String> difference =
-          agreement.differenceOf(answer(trying, request), answer(resident, request));
+      List<Tensor> given = answer(trying, request);
+      List<Tensor> right = answer(resident, request);
+      answerHashes.add(right.hashCode());
+      Optional<String> difference = agreement.differenceOf(given, right);
       if (difference.isPresent()) {
         throw new RejectedException(Outcome.WRONG, "answers differently: " + difference.get());
       }
     }
+    return answerHashes.size();
   }
 
   /** Holds the model only during a request, so that an unload never waits for a compilation. */

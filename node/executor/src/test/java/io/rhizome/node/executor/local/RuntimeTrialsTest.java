@@ -83,8 +83,11 @@ class RuntimeTrialsTest {
     Patience.await().until(() -> executors.stream().noneMatch(LocalExecutor::hasRuntimeTrial));
   }
 
-  /** Gives each token a vector of its own. */
+  /** Gives each token a vector of its own, and finds no boxes in an image. */
   private static List<Tensor> embed(List<Tensor> inputs, float error) {
+    if (inputs.get(0).name().equals("pixels")) {
+      return List.of(floats("boxes", List.of(0L, 4L)));
+    }
     LongBuffer ids = inputs.get(0).data().slice().order(ByteOrder.LITTLE_ENDIAN).asLongBuffer();
     float[] vectors = new float[4 * ids.limit()];
     for (int i = 0; i < ids.limit(); i++) {
@@ -296,6 +299,24 @@ class RuntimeTrialsTest {
     assertThat(choiceOf(start(Map.of("precision", "fp32")))).isEqualTo(expected);
     assertThat(choiceOf(start(Map.of("precision", "fp32")))).isEqualTo(expected);
     assertThat(compilations).hasValue(1);
+  }
+
+  @Test
+  void aDetectorThatFindsNothingInTheTestInputsStaysWithTheReference() throws Exception {
+    Manifest detector =
+        new Manifest(
+            "detector",
+            1,
+            "onnx",
+            writeModel(Map.of()).files(),
+            List.of(TensorSpec.parse("pixels:FP32[1,3,8,8]")),
+            List.of(TensorSpec.parse("boxes:FP32[-1,4]")),
+            new TreeMap<>());
+    LocalExecutor executor = start();
+
+    await(executor.load(ID, detector, files, Device.CPU));
+
+    assertThat(choiceOf(executor)).startsWith("reference").endsWith("get the same answer");
   }
 
   @Test
