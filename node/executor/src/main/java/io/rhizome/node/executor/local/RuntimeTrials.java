@@ -13,6 +13,7 @@ import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.local.RuntimeVerdicts.Outcome;
 import io.rhizome.node.executor.local.RuntimeVerdicts.Verdict;
 import io.rhizome.store.Digest;
+import io.rhizome.store.FileTrees;
 import io.rhizome.store.Manifest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -53,6 +54,7 @@ final class RuntimeTrials implements AutoCloseable {
   private static final int METHOD = 1;
 
   private final RuntimeVerdicts verdicts;
+  private final Path scratch;
   private final DeviceMemory memory;
   private final LongSupplier clock;
   private final ThreadPoolExecutor thread;
@@ -65,13 +67,14 @@ final class RuntimeTrials implements AutoCloseable {
   private boolean loading;
 
   /**
-   * Creates the queue without a thread.
+   * Creates the queue without a thread, and deletes the copy of weights that a crash has left.
    *
    * @param starter see {@link OnDemandPool}
    */
   RuntimeTrials(
       RuntimeVerdicts verdicts, DeviceMemory memory, LongSupplier clock, Executor starter) {
     this.verdicts = verdicts;
+    this.scratch = verdicts.directory().resolve("scratch");
     this.memory = memory;
     this.clock = clock;
     this.thread =
@@ -82,6 +85,11 @@ final class RuntimeTrials implements AutoCloseable {
             RuntimeTrials::newThread,
             starter);
     thread.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
+    try {
+      FileTrees.delete(scratch);
+    } catch (IOException e) {
+      log.debug("the files of an earlier trial are not deleted", e);
+    }
   }
 
   /** The second runtime's own threads inherit this priority, and later compute requests. */
@@ -281,7 +289,6 @@ final class RuntimeTrials implements AutoCloseable {
 
     private void decide() throws InferenceException, IOException {
       StopSignal stop = new StopSignal(() -> isUnloaded() || displaced);
-      Path scratch = verdicts.directory().resolve("scratch");
       RuntimeTrial.Result result;
       try {
         result = new RuntimeTrial(resident, runtime, files, scratch, clock, stop).run(earlier);

@@ -360,6 +360,16 @@ class RuntimeTrialsTest {
   }
 
   @Test
+  void aStartDeletesTheWeightsThatAnEarlierTrialLeft() throws Exception {
+    Path scratch = Files.createDirectory(state.resolve("scratch"));
+    Files.writeString(scratch.resolve("weights"), "left by a crash");
+
+    var _ = start();
+
+    assertThat(scratch).doesNotExist();
+  }
+
+  @Test
   void aTrialTakesOnlyFreeMemory() throws Exception {
     neededBytes = Long.MAX_VALUE;
 
