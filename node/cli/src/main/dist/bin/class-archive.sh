@@ -81,8 +81,10 @@ make_archive() {
   shift
   # If memory runs out, the kernel kills this process rather than a node.
   echo 1000 2>/dev/null >/proc/self/oom_score_adj || true
-  # The class path must be that of later starts. The other flags may differ.
-  if "$@" "$java" -Xshare:dump -XX:+UseSerialGC -Xmx256m -Xmn16m -XX:-UsePerfData -XX:ErrorFile=/dev/null \
+  # The class path must be that of later starts. Commands use the archived graph of modules only if their native access
+  # is the same too. The other flags may differ.
+  if "$@" "$java" -Xshare:dump --enable-native-access=ALL-UNNAMED \
+    -XX:+UseSerialGC -Xmx256m -Xmn16m -XX:-UsePerfData -XX:ErrorFile=/dev/null \
     -XX:SharedClassListFile="$class_list" -XX:SharedArchiveFile="$work/archive" >/dev/null 2>&1 &&
     chmod 444 "$work/archive" && sync "$work/archive" && mv -f "$work/archive" "$archive_directory/$archive_name"; then
     # shellcheck disable=SC2010 # The names are this script's own.
@@ -104,7 +106,7 @@ make_archive_now() {
   (make_archive "$attempt") || rm -rf "$attempt"
   # A background attempt may have finished first.
   find_archive
-  [ -n "$archive" ] || fail "Java could not write a class archive to $archive_directory; it needs 500 MB of memory and 100 MB of disk"
+  [ -n "$archive" ] || fail "Java could not write a class archive to $archive_directory; it needs 500 MB of memory and 130 MB of disk"
 }
 
 # Starts a process that makes the archive for later starts, unless one was started within this hour. The attempt's
