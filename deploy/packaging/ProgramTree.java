@@ -164,6 +164,8 @@ final class ProgramTree {
   private boolean linkRuntime(String... options) throws IOException, InterruptedException {
     List<String> arguments = new ArrayList<>(List.of(options));
     arguments.addAll(List.of("--add-modules", MODULES, "--no-header-files", "--no-man-pages"));
+    // Debian's jmods have 600 MB of debug symbols.
+    arguments.add("--exclude-files=**.debuginfo");
     arguments.addAll(List.of("--output", tree.resolve("runtime").toString()));
     return runTool("jlink", arguments, Redirect.INHERIT);
   }
