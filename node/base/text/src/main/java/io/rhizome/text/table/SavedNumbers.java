@@ -15,6 +15,9 @@ public final class SavedNumbers {
   /** The ways in which pandas, R and spreadsheets write a missing number. */
   private static final Pattern MISSING = Pattern.compile("(?i)|nan|na|n/a|#n/a|null|none");
 
+  private static final Pattern TOO_LARGE =
+      Pattern.compile("(?i)[+−-]?(inf(inity)?|[0-9.,]+e\\+?[0-9]{3,})");
+
   private static final Pattern WITH_POINT = pattern("\\.", ",");
   private static final Pattern WITH_COMMA = pattern(",", "\\.");
   private static final Pattern GROUPING = Pattern.compile("[ '’\u00a0\u202f]");
@@ -142,7 +145,11 @@ public final class SavedNumbers {
     }
     Form form = simple == null ? formOf(cell) : simple;
     if (form == Form.NO_NUMBER) {
-      throw refusal(line, what, cell, "is not a number; write one such as 12.5");
+      String cause =
+          TOO_LARGE.matcher(cell).matches()
+              ? "is too large; write a number below 1e100"
+              : "is not a number; write one such as 12.5";
+      throw refusal(line, what, cell, cause);
     }
     boolean point = form == Form.UNCLEAR ? usesPoint(cell, line, what) : form != Form.COMMA;
     String plain = simple == null ? GROUPING.matcher(cell).replaceAll("").replace('−', '-') : cell;

@@ -284,7 +284,8 @@ final class RawTensor {
   private double notFinite(JsonParser json, Number largest) throws IOException, MalformedException {
     Double value = NOT_FINITE.get(json.getText());
     if (value == null) {
-      throw wrong(json, "a number from -%s to %s, NaN or an infinity".formatted(largest, largest));
+      throw wrong(
+          json, "a number from -%s to %s, NaN, Infinity or -Infinity".formatted(largest, largest));
     }
     return value;
   }
