@@ -121,6 +121,8 @@ final class PacedFlowController implements Http2RemoteFlowController {
       long nowNanos = nanos();
       if (window.beginWriting(nowNanos, newBytes)) {
         sendSettings(Purpose.MARKER);
+        // In one TLS record with the data, the marker would measure that data's time on the link.
+        http.flush();
       }
       newBytes = 0;
       while (window.onWritten(nowNanos, writeAtMost(window.roomBytes(nowNanos)))) {

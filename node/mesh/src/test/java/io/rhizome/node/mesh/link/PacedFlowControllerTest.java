@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2ConnectionEncoder;
@@ -14,7 +15,9 @@ import io.netty.handler.codec.http2.Http2ConnectionHandlerBuilder;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameAdapter;
 import io.netty.handler.codec.http2.Http2Settings;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -103,6 +106,27 @@ final class PacedFlowControllerTest {
     assertThat(ends.keySet()).containsExactly(3, 1);
     assertThat(ends.get(3)).isLessThan(2 * SendWindow.FIRST_BYTES);
     assertThat(ends.get(1)).isEqualTo(LARGE_BYTES + 100);
+  }
+
+  @Test
+  void theMarkerThatMeasuresThePathIsFlushedBeforeAnyData() {
+    runRoundTrips(1);
+    client.advanceTimeBy(1, TimeUnit.SECONDS);
+    List<Long> flushedBytes = new ArrayList<>();
+    client
+        .pipeline()
+        .addFirst(
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void flush(ChannelHandlerContext context) {
+                flushedBytes.add(client.unsafe().outboundBuffer().totalPendingWriteBytes());
+                context.flush();
+              }
+            });
+
+    send(1, LARGE_BYTES);
+
+    assertThat(flushedBytes.getFirst()).isBetween(1L, (long) SendWindow.MIN_PIECE_BYTES);
   }
 
   @Test
