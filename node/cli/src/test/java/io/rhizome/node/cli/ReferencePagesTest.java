@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -49,7 +50,7 @@ final class ReferencePagesTest {
     }
     assertThat(file)
         .as("%s is stale; rewrite it with: %s", name, REWRITE)
-        .usingCharset("UTF-8")
+        .usingCharset(UTF_8)
         .hasContent(page.toString());
   }
 }
