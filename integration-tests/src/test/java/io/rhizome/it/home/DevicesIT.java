@@ -142,7 +142,14 @@ final class DevicesIT {
     assertThat(listByGrpc(8001, "")).contains("grpc-status: 0");
   }
 
-  private static String listByGrpc(int port, String arguments) throws Exception {
+  /** A refusal may end the stream before curl has sent its body, and curl then prints nothing. */
+  private static String listByGrpc(int port, String arguments) {
+    return Awaitility.await()
+        .atMost(LIMIT)
+        .until(() -> tryToListByGrpc(port, arguments), headers -> !headers.isEmpty());
+  }
+
+  private static String tryToListByGrpc(int port, String arguments) throws Exception {
     return shell(
         desktop,
         "head -c 5 /dev/zero | curl -s --http2-prior-knowledge -D - -o /dev/null --data-binary @- -H 'Content-Type: application/grpc' -H 'TE: trailers' %shttp://127.0.0.1:%d/inference.GRPCInferenceService/RepositoryIndex"
