@@ -165,7 +165,7 @@ final class RuntimeTrials implements AutoCloseable {
       loading = false;
       resumed = List.copyOf(waiting);
     }
-    // They leave the list last, so that isBusy stays true.
+    // The trials are queued before they leave the list, so that isBusy stays true.
     resumed.forEach(thread::execute);
     resumed.forEach(waiting::remove);
   }
