@@ -43,7 +43,7 @@ public enum ProblemKind {
       "a model runs on the CPU, because it failed on the node's [GPU](gpus.md#if-a-model-runs-on-the-cpu) or the driver fails; only info if the GPU is not set up or has no room"),
   CONVERSION_OUTDATED(
       Severity.WARNING,
-      "release 0.5 [converted](conversions.md#tables-of-release-05) a model of tables, which refuses the rows that it may answer wrongly; or a stored model has a vectorizer of ASCII words"),
+      "release 0.5 [converted](upgrading.md#from-06-to-07) a model of tables, which refuses the rows that it may answer wrongly; or a stored model has a vectorizer of ASCII words"),
   MODEL_UNTRUSTED(Severity.WARNING, "a revoked operator signed a model of the node"),
 
   ROLLOUT_REVERTED(Severity.WARNING, "a rollout was reverted"),
