@@ -82,7 +82,6 @@ nav:
           - reference/tasks.md
           - reference/serving.md
           - reference/gpus.md
-          - reference/transfers.md
           - reference/engines.md
           - reference/ollama.md
           - reference/gguf.md
@@ -98,7 +97,6 @@ nav:
           - reference/pipelines.md
           - reference/pipeline-sources.md
           - reference/objects.md
-          - reference/pipeline-sinks.md
           - reference/detectors.md
       - Nodes:
           - reference/operating.md
