@@ -146,7 +146,11 @@ public final class Node implements AutoCloseable {
                 config.executorConfig().withRuntimeTrials(config.data().resolve("runtimes")),
                 runtime::atNormalPriority));
     gpuLoss = executor.gpuLoss();
-    cluster = new ClusterWiring(config, shutdown, runtime, process.log());
+    NodeLog log = process.log();
+    cluster = new ClusterWiring(config, shutdown, runtime, log);
+    if (log != null) {
+      executor.onEarlierCrash(log.crashCause());
+    }
     revocation =
         new RevocationNotice(
             cluster.state, cluster.id, cluster.advertisement::retires, cluster.runtime::nanos);

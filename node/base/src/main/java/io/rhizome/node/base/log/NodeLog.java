@@ -29,6 +29,7 @@ public final class NodeLog implements AutoCloseable {
   private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
   private volatile List<String> earlier = List.of();
   private volatile List<String> abruptEnd = List.of();
+  private volatile List<String> crashCause = List.of();
   private volatile @Nullable Writer writer;
 
   /**
@@ -74,6 +75,11 @@ public final class NodeLog implements AutoCloseable {
     return abruptEnd;
   }
 
+  /** The signal and the frame at which the JVM of the run before crashed; none if it did not. */
+  public List<String> crashCause() {
+    return crashCause;
+  }
+
   /** Returns the lines after the first {@code count}. A note stands for those that are gone. */
   public Page after(long count) {
     synchronized (recent) {
@@ -100,7 +106,8 @@ public final class NodeLog implements AutoCloseable {
     try {
       lines.addAll(files.readEnd());
       if (!lines.isEmpty() && !lines.get(lines.size() - 1).endsWith(SOURCE + ": " + STOPPED)) {
-        ending = describeAbruptEnd(files.writtenMillis());
+        crashCause = crashFile.causeSince(files.writtenMillis());
+        ending = describeAbruptEnd(crashCause);
       }
     } catch (IOException e) {
       lines.add(note("WARN", "the earlier log is unreadable: " + LogLine.mark(e.toString())));
@@ -114,8 +121,7 @@ public final class NodeLog implements AutoCloseable {
     opened.write();
   }
 
-  private List<String> describeAbruptEnd(long lastWriteMillis) {
-    List<String> cause = crashFile.causeSince(lastWriteMillis);
+  private List<String> describeAbruptEnd(List<String> cause) {
     String text =
         cause.isEmpty()
             ? "the run before ended abruptly: it was killed, ran out of memory, or lost its power or its disk"

@@ -65,12 +65,17 @@ class NodeLogTest {
             data.resolve("crash"),
             "#\n#  SIGSEGV (0xb) at pc=0x1\n# Problematic frame:\n# C  [libonnx.so+0x1]\n\nKEY=hunter2\n");
 
-    assertThat(earlier(start()))
+    NodeLog next = start();
+
+    assertThat(next.crashCause()).containsExactly("SIGSEGV (0xb) at pc=0x1", "C  [libonnx.so+0x1]");
+    assertThat(earlier(next))
         .containsSubsequence("last words", "crash of the JVM", "SIGSEGV", "libonnx.so")
         .doesNotContain("hunter2");
 
     Files.setLastModifiedTime(crash, FileTime.fromMillis(1_000));
-    assertThat(start().earlier()).last().asString().contains("abruptly");
+    NodeLog later = start();
+    assertThat(later.earlier()).last().asString().contains("abruptly");
+    assertThat(later.crashCause()).isEmpty();
   }
 
   @Test

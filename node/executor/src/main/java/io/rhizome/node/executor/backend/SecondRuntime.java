@@ -22,6 +22,9 @@ public interface SecondRuntime {
   /** Returns whether the processor has instructions that multiply bfloat16. */
   boolean hasBfloat16();
 
+  /** Returns whether a line of a JVM's crash file is a frame in this runtime's code. */
+  boolean ownsFrame(String line);
+
   /** Returns the copies of its weights that a complete model holds. */
   int copies();
 

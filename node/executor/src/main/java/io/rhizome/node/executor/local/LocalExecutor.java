@@ -473,6 +473,21 @@ public final class LocalExecutor implements Executor {
         .map(ResidentModel::batching);
   }
 
+  /**
+   * Avoids the second runtime if the process before this one crashed in its code. Blocks on disk.
+   * Call it before the first load.
+   *
+   * @param cause the lines of the JVM's crash file that name the signal and the frame
+   */
+  public void onEarlierCrash(List<String> cause) {
+    if (runtimeTrials != null) {
+      backends.stream()
+          .flatMap(backend -> backend.secondRuntime().stream())
+          .filter(runtime -> cause.stream().anyMatch(runtime::ownsFrame))
+          .forEach(runtimeTrials::onEarlierCrash);
+    }
+  }
+
   /** Returns whether a trial of a second runtime runs or waits, so that other work can yield. */
   public boolean hasRuntimeTrial() {
     return runtimeTrials != null && runtimeTrials.isBusy();

@@ -39,7 +39,8 @@ import org.slf4j.LoggerFactory;
  * those that gain. Thread-safe.
  *
  * <p>A trial takes only memory that is free, and gives it up for a load. A crash in native code
- * ends the node, so a trial is marked on disk first, and the next start does not repeat it.
+ * ends the node, so a trial is marked on disk first, and the next start does not repeat it. After a
+ * crash in a model that had switched, all such models stay with the reference for a week.
  */
 final class RuntimeTrials implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RuntimeTrials.class);
@@ -119,6 +120,17 @@ final class RuntimeTrials implements AutoCloseable {
     if (obstacle.isEmpty()) {
       thread.getQueue().removeIf(queued -> queued instanceof Attempt old && old.isUnloaded());
       thread.execute(new Attempt(id, resident, model, runtime, files, unloaded));
+    }
+  }
+
+  /** Takes back all choices of a runtime, because a crash does not tell which model caused it. */
+  void onEarlierCrash(SecondRuntime runtime) {
+    String reason = "%s crashed the node, which waits a week to try it again";
+    try {
+      verdicts.replaceChoices(new Verdict(Outcome.BEGUN, reason.formatted(runtime.name())));
+    } catch (IOException e) {
+      // On a full disk no model switches, because its mark cannot be written either.
+      log.debug("the crash of a runtime is not stored", e);
     }
   }
 

@@ -28,7 +28,7 @@ record RuntimeVerdicts(Path directory, LongSupplier wallMillis) {
   private static final String SUFFIX = ".verdict";
 
   enum Outcome {
-    /** The trial has begun. If a later start finds this, the process ended during the trial. */
+    /** The process ended during the trial, or crashed later in the second runtime's code. */
     BEGUN,
     SLOWER,
     /** The second runtime fails, or gives other answers. */
@@ -45,8 +45,12 @@ record RuntimeVerdicts(Path directory, LongSupplier wallMillis) {
   }
 
   Optional<Verdict> read(Digest key) {
+    return read(fileOf(key));
+  }
+
+  private Optional<Verdict> read(Path file) {
     try {
-      List<String> lines = Files.readAllLines(fileOf(key));
+      List<String> lines = Files.readAllLines(file);
       Outcome outcome = Outcome.valueOf(lines.get(0));
       boolean expires = outcome == Outcome.BEGUN || outcome == Outcome.SLOWER;
       long age = Math.abs(wallMillis.getAsLong() - Long.parseLong(lines.get(1)));
@@ -61,18 +65,35 @@ record RuntimeVerdicts(Path directory, LongSupplier wallMillis) {
   /** Returns when the verdict is on disk. */
   void write(Digest key, Verdict verdict) throws IOException {
     Files.createDirectories(directory);
+    write(fileOf(key), verdict);
+    for (Path old :
+        files().stream()
+            .filter(file -> !file.equals(fileOf(key)))
+            .sorted(Comparator.comparingLong(file -> -file.toFile().lastModified()))
+            .skip(MAX_FILES - 1)
+            .toList()) {
+      Files.deleteIfExists(old);
+    }
+  }
+
+  /** Replaces each verdict that chooses the second runtime. */
+  void replaceChoices(Verdict verdict) throws IOException {
+    for (Path file : files()) {
+      if (read(file).filter(Verdict::choosesSecond).isPresent()) {
+        write(file, verdict);
+      }
+    }
+  }
+
+  private void write(Path file, Verdict verdict) throws IOException {
     String text =
         "%s\n%d\n%s\n".formatted(verdict.outcome(), wallMillis.getAsLong(), verdict.reason());
-    DurableFiles.replace(fileOf(key), text.getBytes(StandardCharsets.UTF_8));
+    DurableFiles.replace(file, text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private List<Path> files() throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
-      for (Path old :
-          files
-              .filter(file -> file.toString().endsWith(SUFFIX) && !file.equals(fileOf(key)))
-              .sorted(Comparator.comparingLong(file -> -file.toFile().lastModified()))
-              .skip(MAX_FILES - 1)
-              .toList()) {
-        Files.deleteIfExists(old);
-      }
+      return files.filter(file -> file.toString().endsWith(SUFFIX)).toList();
     }
   }
 

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,9 @@ public final class OpenVino implements SecondRuntime, GpuSource {
   private static final long FIXED_BYTES = 128 << 20;
 
   private static final long STREAM_BYTES = 32 << 20;
+
+  /** Kernels are generated at run time, so their frames have an address and no library. */
+  private static final Pattern OWN_FRAME = Pattern.compile("C +(0x|\\[libopenvino|\\[libtbb).*");
 
   private final Path libraries;
   private final int cores;
@@ -110,6 +114,11 @@ public final class OpenVino implements SecondRuntime, GpuSource {
       }
     }
     return processor;
+  }
+
+  @Override
+  public boolean ownsFrame(String line) {
+    return OWN_FRAME.matcher(line).matches();
   }
 
   @Override

@@ -151,6 +151,11 @@ class RuntimeTrialsTest {
     }
 
     @Override
+    public boolean ownsFrame(String line) {
+      return line.contains("libsecond");
+    }
+
+    @Override
     public int copies() {
       return 2;
     }
@@ -357,6 +362,18 @@ class RuntimeTrialsTest {
     compiled = CompletableFuture.completedFuture(null);
     assertThat(choiceOf(start(Map.of()))).startsWith("second bf16");
     stuck.complete(null);
+  }
+
+  @Test
+  void aCrashInTheSecondRuntimeKeepsItsModelsWithTheReferenceOverLaterStarts() throws Exception {
+    assertThat(choiceOf(start(Map.of()))).startsWith("second bf16");
+
+    start().onEarlierCrash(List.of("SIGSEGV (0xb)", "C  [libother.so+0x1]"));
+    assertThat(choiceOf(start(Map.of()))).startsWith("second bf16");
+
+    start().onEarlierCrash(List.of("SIGSEGV (0xb)", "C  [libsecond.so+0x1]"));
+    assertThat(choiceOf(start(Map.of())))
+        .isEqualTo("reference fp32: second crashed the node, which waits a week to try it again");
   }
 
   @Test
