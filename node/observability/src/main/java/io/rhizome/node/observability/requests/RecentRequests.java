@@ -38,6 +38,12 @@ final class RecentRequests {
 
   static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+  /**
+   * The quick requests that are kept while over {@link #MAX_REQUESTS} of them end in a second. The
+   * others would be gone before anybody could ask, and each garbage collection would copy them.
+   */
+  static final int QUICK_IN_A_FLOOD = 64;
+
   /** Bounds the search for the largest group. Requests of further groups share one. */
   private static final int MAX_GROUPS = 128;
 
@@ -61,6 +67,12 @@ final class RecentRequests {
   private final Map<String, long[]> usualWaitNanos = new HashMap<>();
   private int size;
   private boolean changed;
+
+  /** The second of the last quick request, and the quick requests of that and the one before. */
+  private long second;
+
+  private int quickInSecond;
+  private int quickInSecondBefore;
 
   private enum Kind {
     FAILED,
@@ -86,6 +98,22 @@ final class RecentRequests {
     if (group.kind() != Kind.QUICK || !request.id().isEmpty()) {
       long arrivedMillis = nowMillis - TimeUnit.NANOSECONDS.toMillis(request.totalNanos());
       keep(group, new Kept(request.id(), arrivedMillis, () -> describe(request, arrivedMillis)));
+      if (group.kind() == Kind.QUICK) {
+        shedQuickInAFlood(TimeUnit.MILLISECONDS.toSeconds(nowMillis));
+      }
+    }
+  }
+
+  private void shedQuickInAFlood(long nowSecond) {
+    if (nowSecond != second) {
+      quickInSecondBefore = nowSecond == second + 1 ? quickInSecond : 0;
+      quickInSecond = 0;
+      second = nowSecond;
+    }
+    quickInSecond++;
+    Deque<Kept> quick = quickInSecondBefore > MAX_REQUESTS ? groups.get(QUICK) : null;
+    for (; quick != null && quick.size() > QUICK_IN_A_FLOOD; size--) {
+      quick.removeFirst();
     }
   }
 

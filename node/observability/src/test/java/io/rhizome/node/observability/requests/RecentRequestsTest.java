@@ -61,6 +61,26 @@ class RecentRequestsTest {
   }
 
   @Test
+  void keepsFewQuickRequestsOnlyWhileTheyComeFasterThanAnybodyCouldAsk() {
+    add("failed", CHAT, "m", "overloaded", 1);
+    long floodMillis = nowMillis;
+    for (int i = 0; i <= RecentRequests.MAX_REQUESTS; i++) {
+      recent.add(request("flood" + i, CHAT, "m", "", 10), floodMillis);
+    }
+    assertThat(find("flood100")).hasSize(1);
+
+    recent.add(request("next", CHAT, "m", "", 10), floodMillis + 1_000);
+    int oldestKept = RecentRequests.MAX_REQUESTS + 2 - RecentRequests.QUICK_IN_A_FLOOD;
+    assertThat(find("flood" + (oldestKept - 1))).isEmpty();
+    assertThat(find("flood" + oldestKept)).hasSize(1);
+
+    for (int i = 0; i < 1_500; i++) {
+      add("calm" + i, CHAT, "m", "", 10);
+    }
+    assertThat(List.of("failed", "next", "calm0")).allMatch(id -> find(id).size() == 1);
+  }
+
+  @Test
   void showsThePathAndTheTimesOfARequestThatWasSentAgain() {
     EndedRequest request = request("a", CHAT, "m", "", 900);
     request.attempts().begin("m", DEAD, 0).end("broken", List.of(), 300 * MILLI);

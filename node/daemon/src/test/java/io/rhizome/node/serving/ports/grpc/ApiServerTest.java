@@ -2,6 +2,7 @@
 package io.rhizome.node.serving.ports.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
@@ -11,7 +12,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.rhizome.node.Patience;
@@ -38,6 +41,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -113,6 +117,24 @@ final class ApiServerTest {
       assertThat(status.getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
       assertThat(status.getDescription()).endsWith("after 10 s");
     }
+  }
+
+  @Test
+  void givesAnAnswerItsRequestIdInTheHeadersAndAFailureInTheTrailers() {
+    AtomicReference<Metadata> headers = new AtomicReference<>();
+    AtomicReference<Metadata> trailers = new AtomicReference<>();
+    var health =
+        HealthGrpc.newBlockingStub(channel)
+            .withInterceptors(MetadataUtils.newCaptureMetadataInterceptor(headers, trailers));
+
+    var _ = health.check(HealthCheckRequest.getDefaultInstance());
+    String answered = headers.get().get(RequestIds.KEY);
+    assertThat(answered).startsWith("req_");
+    assertThat(trailers.get().containsKey(RequestIds.KEY)).isFalse();
+
+    HealthCheckRequest unknown = HealthCheckRequest.newBuilder().setService("unknown").build();
+    assertThatThrownBy(() -> health.check(unknown)).hasMessageContaining("NOT_FOUND");
+    assertThat(trailers.get().get(RequestIds.KEY)).startsWith("req_").isNotEqualTo(answered);
   }
 
   private void assertLimit(MethodDescriptor<?, ?> method, int maxBytes, Status.Code ofHandler)

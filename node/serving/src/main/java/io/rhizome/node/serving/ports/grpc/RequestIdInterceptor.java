@@ -19,16 +19,21 @@ record RequestIdInterceptor(RequestIds ids) implements ServerInterceptor {
     headers.put(RequestIds.KEY, id);
     return next.startCall(
         new ForwardingServerCall.SimpleForwardingServerCall<>(call) {
+          private boolean sentHeaders;
+
           @Override
           public void sendHeaders(Metadata response) {
+            sentHeaders = true;
             response.put(RequestIds.KEY, id);
             super.sendHeaders(response);
           }
 
-          // A call that fails at once has only trailers.
+          // Many clients show only the trailers of a failed call.
           @Override
           public void close(Status status, Metadata trailers) {
-            trailers.put(RequestIds.KEY, id);
+            if (!status.isOk() || !sentHeaders) {
+              trailers.put(RequestIds.KEY, id);
+            }
             super.close(status, trailers);
           }
         },
