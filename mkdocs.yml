@@ -157,6 +157,7 @@ nav:
       - design/threat-model.md
       - design/storms.md
       - design/benchmarks.md
+      - design/studies.md
   - Project:
       - repository/CHANGELOG.md
       - repository/CONTRIBUTING.md

@@ -56,8 +56,7 @@ import java.util.TreeMap;
  * <p>{@code all} runs each benchmark but those of the night that has no whole result of the present
  * commit, and passes its options on. After full runs it does what {@code tables} does.
  *
- * <p>{@code tables} copies the figures of all results into {@code docs/design/benchmarks.md} and
- * the README.
+ * <p>{@code tables} copies figures from the results into the {@link GeneratedFiles}.
  */
 public final class Bench {
   private static final String QUICK_RESULTS = "integration-tests/benchmarks/target/results";

@@ -20,8 +20,8 @@ record Commit(String id, boolean dirty) {
   static Commit read(Path root) throws IOException, InterruptedException {
     Command head = Command.run(root, LIMIT, List.of("git", "rev-parse", "HEAD"));
     String status =
-        "git status --porcelain --untracked-files=no -- . :!integration-tests/results :!%s :!%s"
-            .formatted(GeneratedFiles.PAGE, GeneratedFiles.README);
+        "git status --porcelain --untracked-files=no -- . :!integration-tests/results :!%s :!%s :!%s"
+            .formatted(GeneratedFiles.PAGE, GeneratedFiles.STUDIES, GeneratedFiles.README);
     Command changes = Command.run(root, LIMIT, List.of(status.split(" ", -1)));
     return new Commit(
         head.exit() == 0 ? head.out().strip() : "unknown",

@@ -2,7 +2,6 @@
 package io.rhizome.it.bench;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,44 +10,55 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /**
- * Generates the tables in {@code docs/design/benchmarks.md} from the result files. A block of the
- * page is named after a benchmark, or after a benchmark and one of its rows. Two more blocks list
- * the {@link Shortfalls} of all.
+ * Fills the tables of the manual from the result files.
  *
- * <p>A benchmark has a table of figures and one of gates. A figure without a rival appears only if
- * the text of its section names it. Counts that must be zero, and are, share one line.
+ * <p>On the page of benchmarks, a block is named after a benchmark. Its table is written by hand,
+ * with a line for each figure that matters to readers, and only the last column is generated. Two
+ * more blocks list the {@link Shortfalls} of all figures, so the choice of lines cannot hide one.
+ *
+ * <p>On the page of studies, a block is named after a benchmark and one of its rows.
  */
 final class FigureTables {
   private static final String NO_RUN = "No current run is published.\n";
 
+  /** A line of a benchmark's table. The groups are the figure's name and its meaning. */
+  private static final Pattern LINE = Pattern.compile("(?m)^\\| `(\\w+)` \\| ([^|\\n]+) \\|");
+
   private FigureTables() {}
 
   /**
-   * Returns the page with regenerated tables.
+   * Returns the page of benchmarks with the present values.
    *
    * @throws IOException if the page lacks the block of a result
    */
   static String update(String text, Map<String, ResultFile> results) throws IOException {
     MarkedPage page = new MarkedPage(text);
-    for (String benchmark : results.keySet()) {
-      page = page.with(benchmark, "");
-    }
+    Set<String> benchmarks = new LinkedHashSet<>(results.keySet());
+    page.blocks().stream().filter(block -> !block.contains(" ")).forEach(benchmarks::add);
     SortedMap<String, ResultFile> all = new TreeMap<>();
-    for (String block : page.blocks()) {
-      String[] words = block.split(" ", 2);
-      ResultFile result = results.getOrDefault(words[0], ResultFile.NONE);
-      if (words.length == 1) {
-        all.put(block, result);
-        page = page.with(block, render(result, page.textBefore(block)));
-      } else {
-        page = page.with(block, renderStudy(result.readings(words[1])));
-      }
+    for (String benchmark : benchmarks) {
+      ResultFile result = results.getOrDefault(benchmark, ResultFile.NONE);
+      all.put(benchmark, result);
+      page = page.with(benchmark, render(benchmark, result, page.content(benchmark)));
     }
     return page.with("failed gates", Shortfalls.failedGates(all))
         .with("all rivals", Shortfalls.behindRivals(all))
         .text();
+  }
+
+  /** Returns the page of studies with regenerated tables. */
+  static String updateStudies(String text, Map<String, ResultFile> results) throws IOException {
+    MarkedPage page = new MarkedPage(text);
+    for (String block : page.blocks()) {
+      String[] words = block.split(" ", 2);
+      ResultFile result = results.getOrDefault(words[0], ResultFile.NONE);
+      page = page.with(block, renderStudy(result.readings(words[1])));
+    }
+    return page.text();
   }
 
   /** Shows the readings {@code VARIANT: MEASURE}, each with the half of its interval. */
@@ -77,50 +87,33 @@ final class FigureTables {
                 String.join("\n", lines.values()));
   }
 
-  private static String render(ResultFile result, String sectionText) {
-    if (result.figures().isEmpty()) {
-      return NO_RUN;
+  private static String render(String benchmark, ResultFile result, String oldTable) {
+    StringBuilder table = new StringBuilder("| figure | meaning | measured |\n|---|---|---|\n");
+    for (MatchResult line : LINE.matcher(oldTable).results().toList()) {
+      String measured =
+          result.figures().stream()
+              .filter(figure -> figure.name().equals(line.group(1)))
+              .map(FigureTables::describe)
+              .findFirst()
+              .orElse("no current run");
+      table.append("| `%s` | %s | %s |\n".formatted(line.group(1), line.group(2), measured));
     }
-    StringBuilder figures = new StringBuilder();
-    StringBuilder gates = new StringBuilder();
-    List<String> zeros = new ArrayList<>();
-    for (Figure figure : result.figures()) {
-      String name = "`" + figure.name() + "`";
-      if (figure.text().equals("0") && Double.valueOf(0).equals(figure.atMost())) {
-        zeros.add(name);
-      } else if (figure.isGate()) {
-        String limit = figure.thresholdText() + (figure.passes() ? "" : ": **failed**");
-        gates.append("| %s | %s | %s |\n".formatted(name, figure.text(), limit));
-      } else if (figure.rival() != null || sectionText.contains(name)) {
-        String rival = (figure.isBehind() ? "behind " : "") + figure.rivalName();
-        figures.append("| %s | %s | %s |\n".formatted(name, figure.text(), rival));
-      }
-    }
-    if (!zeros.isEmpty()) {
-      gates.append("| %s | 0 | 0 |\n".formatted(String.join(", ", zeros)));
-    }
-    return caption(result)
-        + (figures.isEmpty() ? "" : "\n| figure | measured | rival |\n|---|---|---|\n" + figures)
-        + (gates.isEmpty() ? "" : "\n| gate | measured | limit |\n|---|---|---|\n" + gates);
+    return table + "\n" + (result.figures().isEmpty() ? NO_RUN : caption(benchmark, result));
   }
 
-  /** Names the machine and the commit of a run, and those of each row that differs from it. */
-  static String caption(ResultFile result) {
-    Map<Origin, List<String>> byOrigin = new LinkedHashMap<>();
-    result
-        .keptRows()
-        .forEach((row, origin) ->
-            byOrigin.computeIfAbsent(origin, first -> new ArrayList<>()).add("`" + row + "`"));
-    byOrigin.remove(result.origin());
-    List<String> kept = new ArrayList<>();
-    byOrigin.forEach((origin, rows) -> {
-      String cpu = origin.cpu().equals(result.origin().cpu()) ? "" : " on " + origin.cpu();
-      kept.add(String.join(", ", rows) + " at " + origin.shortCommit() + cpu);
-    });
-    return "%s, commit %s%s:\n"
-        .formatted(
-            result.machine(),
-            result.origin().shortCommit(),
-            kept.isEmpty() ? "" : " (kept from earlier runs: " + String.join("; ", kept) + ")");
+  private static String describe(Figure figure) {
+    String text = figure.text() + (figure.isBehind() ? ", behind" : "");
+    return figure.passes() ? text : text + ", **fails its gate**";
+  }
+
+  /** Links to the result file. Names the machine, and each row that ran on another processor. */
+  static String caption(String benchmark, ResultFile result) {
+    List<String> elsewhere =
+        result.keptRows().entrySet().stream()
+            .filter(row -> !row.getValue().cpu().equals(result.origin().cpu()))
+            .map(row -> "; `%s` on %s".formatted(row.getKey(), row.getValue().cpu()))
+            .toList();
+    return "[Result](../../integration-tests/results/%s.json) on %s%s.\n"
+        .formatted(benchmark, result.machine(), String.join("", elsewhere));
   }
 }

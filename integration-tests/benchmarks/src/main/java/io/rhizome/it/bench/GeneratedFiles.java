@@ -7,10 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** The two pages that follow the published results. */
+/** The pages that follow the published results. */
 final class GeneratedFiles {
-  /** The page with all tables. */
+  /** The page with the main figures of each benchmark. */
   static final String PAGE = "docs/design/benchmarks.md";
+
+  /** The page with the comparisons in the simulator. */
+  static final String STUDIES = "docs/design/studies.md";
 
   /** The page with the headlines. */
   static final String README = "README.md";
@@ -21,10 +24,13 @@ final class GeneratedFiles {
   static Map<Path, String> render(Checkout checkout) throws IOException {
     Map<String, ResultFile> results = ResultFile.readAll(checkout.results());
     Path page = checkout.root().resolve(PAGE);
+    Path studies = checkout.root().resolve(STUDIES);
     Path readme = checkout.root().resolve(README);
     return Map.of(
         page,
         FigureTables.update(Files.readString(page), results),
+        studies,
+        FigureTables.updateStudies(Files.readString(studies), results),
         readme,
         new MarkedPage(Files.readString(readme))
             .with("headlines", Headlines.render(results))
@@ -36,6 +42,6 @@ final class GeneratedFiles {
     for (Map.Entry<Path, String> file : render(checkout).entrySet()) {
       Files.writeString(file.getKey(), file.getValue());
     }
-    System.out.println("updated " + PAGE + " and " + README + " from " + checkout.results());
+    System.out.printf("updated %s, %s and %s from %s%n", PAGE, STUDIES, README, checkout.results());
   }
 }

@@ -17,10 +17,13 @@ record MarkedPage(String text) {
     return BEGINNING.matcher(text).results().map(found -> found.group(1)).toList();
   }
 
-  /** Returns the text from the heading of a block's section to the block. */
-  String textBefore(String block) {
-    int begin = text.indexOf(firstLine(block));
-    return text.substring(text.lastIndexOf("\n## ", begin) + 1, begin);
+  /**
+   * Returns what stands in a block.
+   *
+   * @throws IOException if the page lacks the block
+   */
+  String content(String block) throws IOException {
+    return text.substring(begin(block), text.indexOf(lastLine(block)));
   }
 
   /**
@@ -29,16 +32,24 @@ record MarkedPage(String text) {
    * @throws IOException if the page lacks the block
    */
   MarkedPage with(String block, String content) throws IOException {
+    String before = text.substring(0, begin(block));
+    return new MarkedPage(before + "\n" + content + text.substring(text.indexOf(lastLine(block))));
+  }
+
+  /** Returns the position after a block's first comment. */
+  private int begin(String block) throws IOException {
     String first = firstLine(block);
-    String last = "<!-- end of " + block + " -->";
     int begin = text.indexOf(first);
-    int end = text.indexOf(last);
-    if (begin < 0 || end < begin) {
+    if (begin < 0 || text.indexOf(lastLine(block)) < begin) {
       throw new IOException(
           "no place for the figures of %s: the page lacks the lines '%s' and '%s'"
-              .formatted(block, first, last));
+              .formatted(block, first, lastLine(block)));
     }
-    return new MarkedPage(text.substring(0, begin) + first + "\n" + content + text.substring(end));
+    return begin + first.length();
+  }
+
+  private static String lastLine(String block) {
+    return "<!-- end of " + block + " -->";
   }
 
   private static String firstLine(String block) {

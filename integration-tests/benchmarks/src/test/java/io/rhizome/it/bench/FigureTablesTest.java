@@ -20,7 +20,10 @@ class FigureTablesTest {
       <!-- figures of all rivals -->
       <!-- end of all rivals -->
       <!-- figures of hop -->
-      | old |
+      | `slower` | Time | old |
+      | `faster` | Cost | |
+      | `compared` | Rate | |
+      | `lost` | Lost items | |
       <!-- end of hop -->
       """;
 
@@ -36,7 +39,7 @@ class FigureTablesTest {
   }
 
   @Test
-  void regeneratesEachTableFromItsResult() throws IOException {
+  void fillsInTheNamedFiguresAndListsAllFailedGates() throws IOException {
     write(
         "hop",
         "0123456789abcdef",
@@ -58,18 +61,19 @@ class FigureTablesTest {
         <!-- end of failed gates -->
         <!-- figures of all rivals -->
         <!-- end of all rivals -->
-        Another section names `unnamed`.
         <!-- figures of hop-x -->
+        | `lost` | Lost items | |
         <!-- end of hop-x -->
-        ## hop
-        This one names `x`.
         <!-- figures of hop -->
-        | old |
+        | `x` | Size of `y` | old |
+        | `heal_s` | Time to heal | |
+        | `new` | Not yet measured | |
         <!-- end of hop -->
         after
         """;
 
     assertThat(update(page))
+        .isEqualTo(update(update(page)))
         .isEqualTo(
             """
             <!-- figures of failed gates -->
@@ -81,30 +85,21 @@ class FigureTablesTest {
             <!-- figures of all rivals -->
             No published figure is behind a rival.
             <!-- end of all rivals -->
-            Another section names `unnamed`.
             <!-- figures of hop-x -->
-            a cpu, 2 cores, 1024 MiB, Java 17, commit unknown:
-
-            | gate | measured | limit |
+            | figure | meaning | measured |
             |---|---|---|
-            | `late_ms` | 53.9 | at most 53.1: **failed** |
-            | `lost` | 2 | at most 0: **failed** |
-            | `same` | true | true |
+            | `lost` | Lost items | 2, **fails its gate** |
+
+            [Result](../../integration-tests/results/hop-x.json) on a cpu, 2 cores, 1024 MiB, Java 17.
             <!-- end of hop-x -->
-            ## hop
-            This one names `x`.
             <!-- figures of hop -->
-            a cpu, 2 cores, 1024 MiB, Java 17, commit 0123456789:
-
-            | figure | measured | rival |
+            | figure | meaning | measured |
             |---|---|---|
-            | `x` | 12.0 |  |
+            | `x` | Size of `y` | 12.0 |
+            | `heal_s` | Time to heal | 1.400 |
+            | `new` | Not yet measured | no current run |
 
-            | gate | measured | limit |
-            |---|---|---|
-            | `heal_s` | 1.400 | at most 2.500 |
-            | `ratio` | 0.500 | at least 0.400 |
-            | `lost`, `late` | 0 | 0 |
+            [Result](../../integration-tests/results/hop.json) on a cpu, 2 cores, 1024 MiB, Java 17.
             <!-- end of hop -->
             after
             """);
@@ -120,11 +115,11 @@ class FigureTablesTest {
         <!-- figures of all rivals -->
         <!-- end of all rivals -->
         <!-- figures of start -->
+        | `ready_s` | Start | |
         <!-- end of start -->
         """;
 
-    assertThat(update(page))
-        .contains("| `ready_s` | 2.500 | at most 2.500 |", "No published gate fails");
+    assertThat(update(page)).contains("| `ready_s` | Start | 2.500 |", "No published gate fails");
   }
 
   @Test
@@ -155,12 +150,12 @@ class FigureTablesTest {
             <!-- end of all rivals -->
             """,
             "No published gate fails",
-            "| `slower` | 1.200 | behind A |",
-            "| `faster` | 0.500 | D |");
+            "| `slower` | Time | 1.200, behind |",
+            "| `faster` | Cost | 0.500 |");
   }
 
   @Test
-  void showsSkippedFiguresThatHaveAGateOrARival() throws IOException {
+  void showsThatAFigureWasSkipped() throws IOException {
     write(
         "hop",
         "abc",
@@ -169,19 +164,21 @@ class FigureTablesTest {
         Figure.skipped("compared").against("A", Figure.Better.HIGHER));
 
     assertThat(update(HOP_PAGE))
-        .contains("| [`hop`](#hop) | `required` | skipped |", "| `compared` | skipped | A |");
+        .contains("| [`hop`](#hop) | `required` | skipped |", "| `compared` | Rate | skipped |");
   }
 
   @Test
-  void withdrawsTheTableOfADeletedResultAndRestoresItWithANewOne() throws IOException {
+  void withdrawsTheValuesOfADeletedResultAndRestoresThemWithANewOne() throws IOException {
     String withdrawn = update(HOP_PAGE);
     assertThat(withdrawn)
         .contains(
-            "<!-- figures of hop -->\nNo current run is published.\n",
+            "| `lost` | Lost items | no current run |\n\nNo current run is published.\n",
             "No current run is published of [`hop`](#hop).");
 
     write("hop", "abc", Figure.none("lost", 0));
 
-    assertThat(update(withdrawn)).contains("| `lost` | 0 | 0 |").doesNotContain("No current run");
+    assertThat(update(withdrawn))
+        .contains("| `lost` | Lost items | 0 |")
+        .doesNotContain("No current run");
   }
 }

@@ -54,7 +54,7 @@ final class RowBenchmarkTest {
       assertThat(result.figures()).map(Figure::text).containsExactly("1", "3");
       assertThat(result.keptRows())
           .isEqualTo(Map.of("long", new Origin("abc", ReleasedDistribution.LAST, "Z80")));
-      assertThat(FigureTables.caption(result)).contains("`long` at abc on Z80");
+      assertThat(FigureTables.caption("two", result)).contains("`long` on Z80");
     }
   }
 

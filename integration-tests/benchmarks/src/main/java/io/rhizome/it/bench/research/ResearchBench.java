@@ -46,7 +46,7 @@ public final class ResearchBench extends RowBenchmark {
 
   /**
    * The latencies of C3 over those of least outstanding requests in absim, the simulator of C3's
-   * authors. The page on benchmarks describes that run.
+   * authors. The README of this module describes that run.
    */
   private static final double ABSIM_MEAN_RATIO = 0.792;
 
