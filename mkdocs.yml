@@ -144,7 +144,6 @@ nav:
           - reference/planning.md
   - Design:
       - design/architecture.md
-      - design/threads.md
       - design/gossip.md
       - design/hops.md
       - design/routing.md

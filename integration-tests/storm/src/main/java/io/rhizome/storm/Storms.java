@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
     name = "deploy/storm",
     description =
         "Run whole nodes in virtual time under seeded faults. Exit status: 0 if every promise held, 1 if one broke, 2 for wrong arguments.",
-    footer = "docs/design/storms.md lists the activities and the faults.",
+    footer = "integration-tests/storm/README.md lists the activities and the faults.",
     showDefaultValues = true)
 public final class Storms implements Callable<Integer> {
   /** The most failed runs whose directories stay. The others can be replayed. */

@@ -18,6 +18,10 @@
  * {@code RaftDispatcher} -> {@code PolicyReplica} -> {@code PolicyMachine}. The change spreads:
  * {@code PolicyPublisher} -> the {@code FollowerPolicyStore} of the voter's node -> a {@code
  * FollowerStream} to each other follower.
+ *
+ * <p>A leaf may hold only an excerpt. Code that reads tokens or other nodes' certificates must
+ * therefore call {@code PolicyStore.whole} or {@code snapshotWith}. A voter that takes a bundle's
+ * policy leaves its Raft log alone, and its follower shows nothing older until the log catches up.
  */
 @NullMarked
 package io.rhizome.node.policy;
