@@ -142,7 +142,6 @@ nav:
           - reference/planning.md
   - Design:
       - design/architecture.md
-      - design/threads.md
       - design/gossip.md
       - design/hops.md
       - design/routing.md
@@ -155,6 +154,7 @@ nav:
       - design/threat-model.md
       - design/storms.md
       - design/benchmarks.md
+      - design/studies.md
   - Project:
       - repository/CHANGELOG.md
       - repository/CONTRIBUTING.md
