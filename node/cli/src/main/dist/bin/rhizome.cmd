@@ -50,7 +50,7 @@ set "flags=-Xms32m -Xmx%heap% -XX:MaxDirectMemorySize=%direct%%heap:~-1% -XX:New
 set "flags=%flags% -XX:-ShrinkHeapInSteps -XX:MarkSweepDeadRatio=0 -XX:SoftRefLRUPolicyMSPerMB=50"
 set "flags=%flags% -XX:MetaspaceSize=96m -XX:-UsePerfData"
 set "flags=%flags% -XX:+ExitOnOutOfMemoryError -Drhizome.warmUp=true -Dai.djl.offline=true"
-set "flags=%flags% -Dio.grpc.netty.useCustomAllocator=true"
+set "flags=%flags% -Dio.grpc.netty.useCustomAllocator=true -Dio.netty.recycler.maxCapacityPerThread=0"
 for %%p in (java.base/java.io java.base/java.lang java.base/java.lang.invoke java.base/java.lang.reflect) do call :open %%p
 for %%p in (java.base/java.math java.base/java.net java.base/java.nio java.base/java.text) do call :open %%p
 for %%p in (java.base/java.time java.base/java.util java.base/java.util.concurrent) do call :open %%p
