@@ -14,6 +14,7 @@ one_row.onnx   answers one label for each row, and declares one in all, as expor
 photo.onnx     takes the mean of an image of three channels; its file has names for all dimensions, but no sizes
 decoder.onnx   adds up tokens that a mask of old and new ones keeps; its file names the mask's length as a sum
 detector.onnx  finds where 400 samples have a sum above 1, as rows, and the loudest sample, a scalar; needs 400 samples
+lookup.onnx    answers the ids 0, 1 and 2 with 10, 20 and 30 from a table, as the first layer of a text model does
 
 Run from this directory: rm external.onnx_data; python3 make_onnx.py
 Needs onnx 1.24 and numpy.
@@ -160,4 +161,11 @@ zip_map(
     tensor("mood", T.STRING, ["batch"]),
     T.INT64,
     classlabels_int64s=[0, 1],
+)
+save(
+    "lookup",
+    [helper.make_node("Gather", ["table", "ids"], ["rows"])],
+    [tensor("ids", T.INT32, ["batch"])],
+    [tensor("rows", T.FLOAT, ["batch"])],
+    [numpy_helper.from_array(np.array([10, 20, 30], np.float32), "table")],
 )

@@ -50,7 +50,27 @@ final class SoftwareGpuIT {
         assertThat(onGpu.get(i).asDouble()).isCloseTo(onCpu.get(i).asDouble(), within(1e-3));
       }
       assertThat(one.run("status")).contains("software adapter").doesNotContain("runs on the CPU");
+
+      survivesAnIdOutOfRange(one);
     }
+  }
+
+  /** The provider does not refuse such an id. It must not read beyond the table. */
+  private static void survivesAnIdOutOfRange(OneNode one) throws Exception {
+    Path model =
+        one.mesh().checkout().root().resolve("node/executor/src/test/resources/models/lookup.onnx");
+    one.run("model", "push", model.toString());
+    one.moveTo("lookup", "gpu:0");
+    String request =
+        """
+        {"inputs": [{"name": "ids", "datatype": "INT32", "shape": [3], "data": [1, 50000000, 500000000]}]}
+        """;
+
+    JsonNode rows =
+        OneNode.json(OneNode.send(one.url() + "/v2/models/lookup/infer", request))
+            .at("/outputs/0/data");
+
+    assertThat(rows).extracting(JsonNode::asInt).startsWith(20).isSubsetOf(0, 10, 20, 30);
   }
 
   @Test

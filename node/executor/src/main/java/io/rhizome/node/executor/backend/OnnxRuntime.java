@@ -195,6 +195,7 @@ public final class OnnxRuntime implements GpuSource {
       // A test on a software adapter would prove nothing if operators ran on the CPU instead.
       options.addConfigEntry("session.disable_cpu_ep_fallback", "1");
     }
-    options.addExecutionProvider(webGpuDevices().subList(0, 1), Map.of());
+    // By default, an index out of range in a request reads foreign memory, or crashes the driver.
+    options.addExecutionProvider(webGpuDevices().subList(0, 1), Map.of("enableRobustness", "1"));
   }
 }
