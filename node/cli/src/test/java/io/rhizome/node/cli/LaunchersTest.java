@@ -42,6 +42,19 @@ class LaunchersTest {
 
   @Test
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
+  void bothLaunchersKeepCudaFromMultiplyingWithTenBits(@TempDir Path javaHome) throws IOException {
+    writeJava(javaHome, "", "25");
+    writeScript(javaHome.resolve("bin/java"), "echo \"TF32=$NVIDIA_TF32_OVERRIDE\"");
+
+    assertThat(launch(javaHome, "up")).contains("TF32=0");
+    assertThat(launch(javaHome, "gpu check")).contains("TF32=0");
+    assertThat(Path.of("src/main/dist/bin/rhizome.cmd"))
+        .content()
+        .contains("set \"NVIDIA_TF32_OVERRIDE=0\"");
+  }
+
+  @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void scriptsPrintTheirHelpWithoutABuild() throws Exception {
     for (String script : List.of("demo", "image", "package", "base-image", "install")) {
       ProcessBuilder help = new ProcessBuilder("sh", "../../deploy/" + script, "--help");
