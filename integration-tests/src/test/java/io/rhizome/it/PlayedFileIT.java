@@ -38,7 +38,6 @@ final class PlayedFileIT {
       String key = mesh.operate(1, "key", "create", "screen", "--role", "viewer").out().strip();
       apply(mesh, "standard");
 
-      // A garbage collection drops frames that nobody has read for some seconds.
       await().until(() -> read(node, FRAME, key).path("kept").has("10"));
       JsonNode kept = read(node, FRAME, key).path("kept");
       assertThat(kept.fieldNames()).toIterable().hasSize(8).contains("3", "10");

@@ -104,6 +104,7 @@ final class LocalPipeline implements AutoCloseable {
     void close() {
       run.close();
       reader.close();
+      recent.frames().close();
       observers.states().close();
     }
   }
@@ -375,7 +376,7 @@ final class LocalPipeline implements AutoCloseable {
 
   private Running run(
       InputSource source, List<SinkQueue> queues, ResultPublisher.Observers observers) {
-    RecentResults recent = new RecentResults(factory.runtime());
+    RecentResults recent = new RecentResults(factory.runtime(), factory.frames);
     ResultPublisher publisher =
         new ResultPublisher(
             spec.name(),

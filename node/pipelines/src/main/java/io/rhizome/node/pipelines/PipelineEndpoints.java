@@ -62,7 +62,7 @@ public record PipelineEndpoints(
       throw Status.NOT_FOUND
           .withDescription(
               number == 0
-                  ? "the pipeline has not run on an image yet"
+                  ? "the pipeline has no image yet; wait for its next one"
                   : "frame %d is no longer kept; choose a later one".formatted(number))
           .asRuntimeException();
     }

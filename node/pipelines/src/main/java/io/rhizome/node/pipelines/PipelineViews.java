@@ -221,7 +221,7 @@ final class PipelineViews {
 
   CompletableFuture<PipelineFrame> frameOwn(GetPipelineFrameRequest request, NodeId reader) {
     RecentResults recent = recent(request.getName(), reader);
-    return CompletableFuture.supplyAsync(() -> recent.frame(request.getNumber()), blocking);
+    return CompletableFuture.supplyAsync(() -> recent.frames().read(request.getNumber()), blocking);
   }
 
   private RecentResults recent(String name, NodeId reader) {

@@ -114,7 +114,7 @@ final class ResultPublisher {
       observers.notes().accept(objects.notes());
       observers.states().setState("", objects.counts());
       objects.annotate(json);
-      recent.setFrame(input, json.toString(), isNewFind);
+      recent.frames().add(input, json.toString(), isNewFind);
       return;
     }
     // A retained or late message is old. It must neither replace the error of a silent device nor
@@ -127,7 +127,7 @@ final class ResultPublisher {
       recent.add(json.toString());
     }
     if (input.hasImage()) {
-      recent.setFrame(input, json.toString(), isNewFind);
+      recent.frames().add(input, json.toString(), isNewFind);
     }
     for (Feed feed : feeds) {
       if (isHealthEvent(input)) {

@@ -51,7 +51,11 @@ public final class RunFactory {
   /** The inputs of all sources get one part in this many of the heap. */
   private static final int HEAP_PARTS = 8;
 
+  /** The frames that people can look at get one part in this many of the heap. */
+  private static final int FRAME_HEAP_PARTS = 16;
+
   final PreviousQueues previousQueues;
+  final FrameStore frames = new FrameStore(Runtime.getRuntime().maxMemory() / FRAME_HEAP_PARTS);
 
   private final ThisNode self;
   private final Duration timeout;

@@ -54,7 +54,7 @@ class PipelineRunTest {
 
   private final BlockingQueue<CompletableFuture<StepResult>> calls = new LinkedBlockingQueue<>();
   private final List<String> acknowledged = new CopyOnWriteArrayList<>();
-  private final RecentResults recent = new RecentResults(NodeRuntime.system());
+  private final RecentResults recent = new RecentResults(NodeRuntime.system(), new FrameStore(0));
   private final PipelineStats stats = new PipelineStats(0);
 
   private PipelineRun start(String source) throws IOException {

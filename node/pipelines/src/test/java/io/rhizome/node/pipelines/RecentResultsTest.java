@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class RecentResultsTest {
-  private final RecentResults recent = new RecentResults(NodeRuntime.system());
+  private final RecentResults recent = new RecentResults(NodeRuntime.system(), new FrameStore(0));
 
   @Test
   void aCursorGetsEachResultOnceAndCountsTheForgottenOnes() {
@@ -26,7 +26,7 @@ class RecentResultsTest {
 
   @Test
   void theCursorOfAnotherOwnerGetsAllResults() {
-    RecentResults other = new RecentResults(NodeRuntime.system());
+    RecentResults other = new RecentResults(NodeRuntime.system(), new FrameStore(0));
     other.add("old");
     recent.add("new");
 

@@ -52,7 +52,7 @@ class ResultPublisherTest {
             List.of("m:1"),
             ModelInferResponse.getDefaultInstance());
     List<PipelineSighting> alerts = new ArrayList<>();
-    RecentResults recent = new RecentResults(NodeRuntime.system());
+    RecentResults recent = new RecentResults(NodeRuntime.system(), new FrameStore(0));
     ResultPublisher publisher =
         new ResultPublisher(
             "p",
@@ -95,7 +95,7 @@ class ResultPublisherTest {
               "node",
               Objects.requireNonNull(spec.source()),
               sinks.openAll(),
-              new RecentResults(NodeRuntime.system()))
+              new RecentResults(NodeRuntime.system(), new FrameStore(0)))
           .publish(new SourceInput("first", "t", ByteString.EMPTY, 0, 0, () -> {}), huge, false);
     }
 
