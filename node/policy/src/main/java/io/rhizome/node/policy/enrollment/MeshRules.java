@@ -170,6 +170,7 @@ public final class MeshRules implements ProposalGuard {
    * Refuses what a sign-in may not do. A delegate that could add an operator would outlast it. One
    * that could write the Upgrade could bring back any release that was ever signed, and one that
    * could write hosts, in a record or in a certificate, could have the CA sign them at a renewal.
+   * Nor may it write the revocation that finishes an upgrade, because nobody can take that back.
    */
   public static void requireDelegable(Proposal proposal) throws PolicyException {
     for (Change change : proposal.changes()) {
@@ -179,7 +180,7 @@ public final class MeshRules implements ProposalGuard {
           || kind.equals(Kind.UPGRADE.text())
           || kind.equals(CertifiedHosts.KIND)
           || change.key().equals(Origin.ENDORSEMENT)
-          || (kind.equals(EnrollmentKind.REVOKED.text()) && !mayRevoke(proposal, change))
+          || (kind.equals(EnrollmentKind.REVOKED.text()) && !revokesNodeOrSigner(proposal, change))
           || (kind.equals(NodeCertificate.KIND) && change.body() != null)
           || (kind.equals(EnrollmentKind.NODE.text()) && change.body() != null)) {
         throw denied(
@@ -190,10 +191,9 @@ public final class MeshRules implements ProposalGuard {
   }
 
   /** A revocation cannot be deleted, so a sign-in could otherwise fill policy for good. */
-  private static boolean mayRevoke(Proposal proposal, Change revocation) {
+  private static boolean revokesNodeOrSigner(Proposal proposal, Change revocation) {
     String id = revocation.key().name();
-    return revocation.key().equals(PolicySnapshot.UPGRADE_FINISHED)
-        || proposal.changes().stream()
+    return proposal.changes().stream()
             .anyMatch(change -> change.key().equals(EnrollmentKind.NODE.key(id)))
         || Delegation.in(proposal.proof().signature().toArray())
             .filter(delegation -> delegation.delegate().toString().equals(id))

@@ -12,6 +12,7 @@ import io.rhizome.node.keys.Roster;
 import io.rhizome.node.mesh.identity.Delegation;
 import io.rhizome.node.mesh.identity.OperatorProofs;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ResourceKey;
@@ -191,6 +192,16 @@ final class DelegationTest {
         "{\"attempt\":1,\"upgrade\":\"%s\",\"verdict\":\"stop\"}".formatted("ab".repeat(32));
     propose(browser, List.of(Change.put(new ResourceKey("UpgradeStep", "mesh"), stop, Change.ANY)));
     assertThat(mesh.store.snapshot().get("UpgradeStep", "mesh")).isPresent();
+  }
+
+  @Test
+  void finishesNoUpgrade() {
+    String body = new RevokedBody("release-0.6", "").text();
+    Change mark = Change.put(PolicySnapshot.UPGRADE_FINISHED, body, Change.ABSENT);
+
+    assertThatThrownBy(() -> propose(browser, List.of(mark)))
+        .hasMessageContaining("use the operator's key");
+    assertThat(mesh.store.snapshot().resources()).doesNotContainKey(mark.key());
   }
 
   @Test
