@@ -40,15 +40,37 @@ final class Outages {
   /** The nodes whose latest event is a return, which an observer may record before the start. */
   private final Map<String, Long> returnedMillis = new HashMap<>();
 
+  /** The returns of sites that only the start of a node has shown, and nobody has recorded. */
+  private final List<MeshEvent> unrecordedReturns = new ArrayList<>();
+
+  /** The first start of a node at each site that is cut off. */
+  private final Map<String, Long> restartedMillis = new HashMap<>();
+
+  /** The first start of a node elsewhere since each cut. */
+  private final Map<String, Long> otherStartedMillis = new HashMap<>();
+
   private Outages() {}
 
-  /** Returns the outages, the newest first. */
-  static List<Outage> of(List<MeshEvent> events, ReportOwners now) {
+  private static Outages read(List<MeshEvent> events) {
     Outages outages = new Outages();
     events.stream()
         .sorted(Comparator.comparingLong(MeshEvent::getTimeMillis))
         .forEach(outages::add);
+    return outages;
+  }
+
+  /** Returns the events {@code site-returned} that are missing because their observers died too. */
+  static List<MeshEvent> unrecordedReturns(List<MeshEvent> events) {
+    return read(events).unrecordedReturns;
+  }
+
+  /** Returns the outages, the newest first. */
+  static List<Outage> of(List<MeshEvent> events, ReportOwners now) {
+    Outages outages = read(events);
     outages.open.values().forEach(outage -> outage.setOngoing(outages.isAway(outage, now)));
+    List.copyOf(outages.open.values()).stream()
+        .filter(outage -> outage.getLevel().equals(SITE) && !outage.getOngoing())
+        .forEach(outage -> outages.endForgottenCut(outage.getSubject()));
     List<Outage> all = outages.found.stream().map(Outage.Builder::build).toList();
     List<Outage> ofSites = all.stream().filter(each -> each.getLevel().equals(SITE)).toList();
     return Lists.reverse(
@@ -66,11 +88,15 @@ final class Outages {
       case "node-died", "node-left" -> begin(node, event);
       case "site-away" -> begin(site, event);
       case "site-cut-off" -> {
+        endForgottenCut(event.getSite());
         cutOff.add(event.getSite());
         begin(site, event);
       }
       case "site-returned", "site-reconnected" -> {
-        cutOff.remove(event.getSite());
+        forgetCut(event.getSite());
+        unrecordedReturns.removeIf(each ->
+            each.getSite().equals(event.getSite())
+                && near(each.getTimeMillis(), event.getTimeMillis()));
         end(site, event, !seen.contains(site));
       }
       case "node-returned" -> {
@@ -83,6 +109,9 @@ final class Outages {
         boolean isRecorded = returned != null && near(returned, event.getTimeMillis());
         end(node, event, seen.contains(node) && !isRecorded);
         endAbsenceOf(site, event);
+        cutOff.forEach(cut ->
+            (cut.equals(event.getSite()) ? restartedMillis : otherStartedMillis)
+                .putIfAbsent(cut, event.getTimeMillis()));
       }
       default -> {}
     }
@@ -100,7 +129,37 @@ final class Outages {
   private void endAbsenceOf(Subject site, MeshEvent event) {
     if (open.containsKey(site) && !cutOff.contains(site.name())) {
       end(site, event, false);
+      unrecordedReturns.add(
+          event.toBuilder()
+              .clearId()
+              .setKind("site-returned")
+              .setSubject(site.name())
+              .setText("site " + site.name() + " is back")
+              .build());
     }
+  }
+
+  /**
+   * Ends a cut that is over, but whose site has restarted, and so has recorded no end. The last
+   * node of a dying mesh takes itself for cut off. It has company again once it and another node
+   * have started.
+   */
+  private void endForgottenCut(String site) {
+    Long own = restartedMillis.get(site);
+    if (own != null) {
+      Long other = otherStartedMillis.get(site);
+      Outage.Builder outage = open.remove(new Subject(SITE, site));
+      if (outage != null && other != null) {
+        outage.setToMillis(Math.max(own, other));
+      }
+      forgetCut(site);
+    }
+  }
+
+  private void forgetCut(String site) {
+    cutOff.remove(site);
+    restartedMillis.remove(site);
+    otherStartedMillis.remove(site);
   }
 
   /** Ends the open outage. {@code wasAway} is true if the event proves one that has no start. */

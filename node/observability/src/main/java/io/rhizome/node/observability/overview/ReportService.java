@@ -8,9 +8,13 @@ import io.rhizome.node.mesh.feature.Permission;
 import io.rhizome.node.observability.reports.MeshReports;
 import io.rhizome.v1.EventAnswer;
 import io.rhizome.v1.EventQuery;
+import io.rhizome.v1.MeshEvent;
 import io.rhizome.v1.ReportAnswer;
 import io.rhizome.v1.ReportQuery;
 import io.rhizome.v1.ReportServiceGrpc;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
@@ -60,9 +64,23 @@ final class ReportService extends ReportServiceGrpc.ReportServiceImplBase {
                     (ofSites, ofNodes) -> ofSites.toBuilder().mergeFrom(ofNodes).build())
             : CompletableFuture.completedFuture(answer);
     return evidence.thenApply(all ->
-        answer.toBuilder()
+        withUnrecordedReturns(answer, all.getEventsList())
             .addAllOutages(Outages.of(all.getEventsList(), reports.owners()))
             .build());
+  }
+
+  private static EventAnswer.Builder withUnrecordedReturns(
+      EventAnswer answer, List<MeshEvent> evidence) {
+    long fromMillis =
+        answer.getTruncated() && answer.getEventsCount() > 0
+            ? answer.getEvents(0).getTimeMillis()
+            : Long.MIN_VALUE;
+    List<MeshEvent> events = new ArrayList<>(answer.getEventsList());
+    Outages.unrecordedReturns(evidence).stream()
+        .filter(event -> event.getTimeMillis() >= fromMillis)
+        .forEach(events::add);
+    events.sort(Comparator.comparingLong(MeshEvent::getTimeMillis));
+    return answer.toBuilder().clearEvents().addAllEvents(events);
   }
 
   private <T> CompletableFuture<T> limited(Supplier<CompletableFuture<T>> query) {

@@ -65,6 +65,7 @@ final class OutagesTest {
     record(70, "node-returned", "a1", "b1");
     record(70, "node-started", "a1", "a1");
     assertThat(outages()).containsExactly("a 10-70");
+    assertThat(Outages.unrecordedReturns(events)).isEmpty();
   }
 
   @Test
@@ -73,6 +74,27 @@ final class OutagesTest {
     recordLoss(20, "b", "c1");
     Stream.of("a1", "b1", "c1").forEach(node -> record(40, "node-started", node, node));
     assertThat(outages()).containsExactly("c1 0-40", "b 20-40", "a 10-40");
+    assertThat(Outages.unrecordedReturns(events))
+        .extracting(MeshEvent::getText)
+        .containsExactly("site a is back", "site b is back");
+  }
+
+  @Test
+  void aReturnThatIsRecordedAfterTheStartIsNotRepeated() {
+    recordLoss(10, "a", "b1");
+    record(70, "node-started", "a1", "a1");
+    record(71, "site-returned", "a", "b1");
+    assertThat(Outages.unrecordedReturns(events)).isEmpty();
+  }
+
+  @Test
+  void theCutThatTheLastNodeOfADyingMeshSawEndsWhenItAndAnotherHaveStarted() {
+    record(10, "site-cut-off", "c", "c1");
+    record(30, "node-started", "c1", "c1");
+    record(40, "node-started", "a1", "a1");
+    assertThat(outages()).containsExactly("c 10-40");
+    record(90, "site-cut-off", "c", "c1");
+    assertThat(outages("a", "b")).containsExactly("c 90-0 ongoing", "c 10-40");
   }
 
   @Test
