@@ -2,12 +2,17 @@
 package io.rhizome.node.cli.engine;
 
 import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.options.EffectsQuestion;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.text.Urls;
+import io.rhizome.v1.AttachedModel;
 import io.rhizome.v1.DetachEngineRequest;
+import io.rhizome.v1.PreviewActionRequest;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -23,6 +28,7 @@ import picocli.CommandLine.Spec;
 final class EngineRemoveCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeChoice target = new NodeChoice();
+  @Mixin EffectsQuestion question = new EffectsQuestion();
 
   @Parameters(paramLabel = "URL", description = "The engine's address, as `engine ls` shows it.")
   String url = "";
@@ -31,6 +37,10 @@ final class EngineRemoveCommand implements Callable<Integer> {
   public Integer call() throws IOException, StatusException {
     Identity operator = target.node.loadOperatorOrOwner();
     try (NodeClient client = target.connect()) {
+      question.confirm(
+          client,
+          PreviewActionRequest.newBuilder().setAction("detach").addAllModels(modelsOf(client)),
+          spec.commandLine().getErr());
       var _ =
           client
               .engines(operator)
@@ -39,6 +49,19 @@ final class EngineRemoveCommand implements Callable<Integer> {
           .getOut()
           .println("detached " + Urls.withoutLogins(url) + " from " + client.name());
       return 0;
+    }
+  }
+
+  private List<String> modelsOf(NodeClient client) {
+    try {
+      return client.listEngines().getEnginesList().stream()
+          .filter(engine -> (url + "/").startsWith(engine.getUrl() + "/"))
+          .flatMap(engine -> engine.getModelsList().stream())
+          .map(AttachedModel::getName)
+          .toList();
+    } catch (StatusRuntimeException e) {
+      // The caller may lack a key to read. Any other fault shows in the detach itself.
+      return List.of();
     }
   }
 }

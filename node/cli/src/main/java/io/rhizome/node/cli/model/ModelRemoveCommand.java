@@ -3,14 +3,19 @@ package io.rhizome.node.cli.model;
 
 import io.grpc.StatusException;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.options.EffectsQuestion;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.mesh.members.EngineResidency;
+import io.rhizome.v1.PreviewActionRequest;
 import io.rhizome.v1.RemoveModelRequest;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 /** {@code rhizome model rm}: deletes a model's files from a node. */
 @Command(name = "rm", description = "Delete a model's files from a node that does not serve it.")
 public final class ModelRemoveCommand extends ModelVersionsCommand {
+  @Mixin EffectsQuestion question = new EffectsQuestion();
+
   private boolean pushedOnly;
 
   ModelRemoveCommand() {
@@ -35,6 +40,15 @@ public final class ModelRemoveCommand extends ModelVersionsCommand {
 
   @Override
   int apply(NodeClient node, Identity operator, String model, long version) throws StatusException {
+    if (!everywhere) {
+      question.confirm(
+          node,
+          PreviewActionRequest.newBuilder()
+              .setAction("delete")
+              .addModels(model)
+              .setVersion(version),
+          spec.commandLine().getErr());
+    }
     return node.adminWithProof(operator)
         .removeModel(
             RemoveModelRequest.newBuilder()

@@ -5,6 +5,8 @@ import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.output.Terminal;
 import io.rhizome.text.ConfigException;
+import io.rhizome.text.Printable;
+import io.rhizome.v1.ActionPreview;
 import io.rhizome.v1.PreviewActionRequest;
 import java.io.PrintWriter;
 import java.util.List;
@@ -18,14 +20,24 @@ public final class EffectsQuestion {
   /** Throws {@link ConfigException} if the user declines. Asks for one node at a time. */
   public synchronized void confirm(
       NodeClient node, PreviewActionRequest.Builder action, PrintWriter err) {
-    List<String> warnings;
+    ActionPreview preview;
     try {
-      warnings = node.admin().previewAction(action.build()).getWarningsList();
+      preview = node.admin().previewAction(action.build());
     } catch (StatusRuntimeException e) {
       // A node of release 0.6 has no preview. Any other fault shows in the action itself.
       return;
     }
-    warnings.forEach(warning -> err.println("warning: " + warning));
+    List<String> warnings = preview.getWarningsList();
+    warnings.forEach(warning -> err.println("warning: " + Printable.escape(warning)));
+    if (!preview.getKeeperName().isEmpty()) {
+      err.println(
+          Printable.escape(
+              "to have it on %s, run: rhizome model load %s%s --on %1$s"
+                  .formatted(
+                      preview.getKeeperName(),
+                      action.getModels(0),
+                      action.getVersion() == 0 ? "" : " --version " + action.getVersion())));
+    }
     err.flush();
     if (!warnings.isEmpty()
         && !yes

@@ -32,8 +32,19 @@ record ActionEffects(NodeInfo node, List<NodeInfo> all, Function<String, List<St
     return preview(describeUnserved(held -> models.contains(held.getName()), held -> false));
   }
 
-  ActionPreview ofDelete(Collection<String> models) {
-    return ofLoss(held -> models.contains(held.getName()), "");
+  /**
+   * Previews the deletion of models, by their names in the mesh or in their engine. A node refuses
+   * to delete a pushed model that it serves, so that loses nothing.
+   *
+   * @param version 0 for all
+   */
+  ActionPreview ofDelete(Collection<String> models, long version) {
+    return ofLoss(
+        held ->
+            (models.contains(held.getName()) || models.contains(held.getOwnName()))
+                && (version == 0 || held.getVersion() == version)
+                && (isOfEngine(held) || !ModelStates.isServed(node, held)),
+        "");
   }
 
   ActionPreview ofRemoval() {

@@ -39,7 +39,7 @@ public record ActionPreviews(
         switch (request.getAction()) {
           case "pause" -> effects.ofPause();
           case "detach" -> effects.ofDetach(request.getModelsList());
-          case "delete" -> effects.ofDelete(request.getModelsList());
+          case "delete" -> effects.ofDelete(request.getModelsList(), request.getVersion());
           case "remove" -> effects.ofRemoval();
           default ->
               throw invalid(

@@ -56,6 +56,18 @@ final class ActionEffectsTest {
   }
 
   @Test
+  void aDeletionWarnsOnlyOfTheLastFilesOfTheVersionThatItDeletes() {
+    NodeInfo node = holder("a", 1, "STORED").build();
+    List<NodeInfo> all = List.of(node, holder("b", 2, "READY").build());
+    ActionEffects effects = new ActionEffects(node, all, model -> List.of());
+
+    assertThat(effects.ofDelete(List.of("solo"), 0).getWarningsList())
+        .containsExactly("No other node has the files of solo version 1.");
+    assertThat(effects.ofDelete(List.of("solo"), 2).getWarningsList()).isEmpty();
+    assertThat(beside().ofDelete(List.of("solo"), 0).getWarningsList()).isEmpty();
+  }
+
+  @Test
   void aRemovalNamesTheFilesThatOnlyTheNodeHas() {
     assertThat(beside(holder("b", 1, "STORED")).ofRemoval().getWarningsList())
         .containsExactly(LOST);
