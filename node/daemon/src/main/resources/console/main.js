@@ -22,7 +22,7 @@ import { SitesView } from "./sites/view.js";
 import { TryView } from "./try/view.js";
 import { Navigation } from "./ui/navigation.js";
 import { Polled } from "./ui/page.js";
-import { html, render, useEffect, useErrorBoundary, useState } from "./ui/preact.js";
+import { html, render, useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from "./ui/preact.js";
 import { MEDIUM_POLL_MILLIS, usePoll } from "./ui/requests.js";
 import { link, useRoute } from "./ui/route.js";
 import { ThemeButton } from "./ui/theme.js";
@@ -125,6 +125,13 @@ function Console() {
   useEffect(() => {
     document.title = `${current.title} · Rhizome`;
   }, [current]);
+  // After a change of the view, the keyboard goes on at its start.
+  const main = useRef();
+  const shown = useRef(view);
+  useLayoutEffect(() => {
+    if (shown.current !== view) main.current.focus({ preventScroll: true });
+    shown.current = view;
+  }, [view]);
   useEffect(() => {
     if (operator) setEnded(null);
   }, [operator]);
@@ -142,7 +149,7 @@ function Console() {
         <${ThemeButton} />
       </span>
     </header>
-    <main>
+    <main ref=${main} tabindex="-1">
       <${ReadOnlyNotice} />
       <${Notices} texts=${ended && !operator ? [ended] : []} />
       ${

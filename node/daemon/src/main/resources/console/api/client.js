@@ -42,7 +42,11 @@ export async function send(
   throw new ApiError(response.status, error?.message ?? error ?? `The request failed with HTTP ${response.status}.`);
 }
 
-export const fetchJson = async (path, options) => (await send(path, options)).json();
+/** Reads a response's JSON. If the node dies within it, the browser would only say "network error". */
+export const jsonOf = (response) =>
+  response.json().catch((error) => Promise.reject(error instanceof SyntaxError ? error : new ApiError(0, NO_ANSWER)));
+
+export const fetchJson = async (path, options) => jsonOf(await send(path, options));
 
 export const bearer = (key) => (key ? { Authorization: `Bearer ${key}` } : {});
 
@@ -72,7 +76,7 @@ export async function sendAs({ operator, key }, path, options = {}) {
  * @param {{query?: object, json?: object, signal?: AbortSignal, keys?: {operator?: object, viewer?: string}}} options
  */
 export async function read(path, { query, json, signal, keys = currentKeys() } = {}) {
-  return (await sendAs({ operator: keys.operator, key: keys.viewer }, path, { query, json, signal })).json();
+  return jsonOf(await sendAs({ operator: keys.operator, key: keys.viewer }, path, { query, json, signal }));
 }
 
 /** Reads a route for which the node asks other sites, which may be silent or behind a thin link. */

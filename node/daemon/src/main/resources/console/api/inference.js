@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls of an ordinary client, sent with a client's key or else as the operator.
 import { currentKeys } from "../keys/store.js";
-import { NO_ANSWER, sendAs } from "./client.js";
+import { jsonOf, NO_ANSWER, sendAs } from "./client.js";
 
 const INFER_TIMEOUT_MILLIS = 120_000;
 
@@ -10,7 +10,7 @@ function send(path, options) {
   return sendAs({ operator: !client && operator, key: client ?? viewer }, path, options);
 }
 
-const fetchJson = async (path, options) => (await send(path, options)).json();
+const fetchJson = async (path, options) => jsonOf(await send(path, options));
 
 /** A proof covers the path as the node normalises it, with only those escapes that it needs. */
 const modelPath = (model) => `v2/models/${encodeURI(model).replace(/[/?#;]/g, encodeURIComponent)}`;
@@ -59,7 +59,7 @@ function originOf(response) {
 export async function infer(model, body) {
   const signal = AbortSignal.timeout(INFER_TIMEOUT_MILLIS);
   const response = await send(`${modelPath(model)}/infer`, { body, signal });
-  const { outputs, parameters } = await response.json();
+  const { outputs, parameters } = await jsonOf(response);
   return {
     ...originOf(response),
     outputs,
@@ -72,10 +72,20 @@ export async function infer(model, body) {
 export async function embed(model, input) {
   const signal = AbortSignal.timeout(INFER_TIMEOUT_MILLIS);
   const response = await send("v1/embeddings", { json: { model, input }, signal });
-  const vectors = (await response.json()).data.map(({ embedding }) => embedding);
+  const vectors = (await jsonOf(response)).data.map(({ embedding }) => embedding);
   const output = { name: "embedding", datatype: "FP32", shape: [vectors.length, vectors[0].length] };
   const cut = response.headers.get("rhizome-truncated") ?? undefined;
   return { ...originOf(response), outputs: [{ ...output, data: vectors.flat() }], cut };
+}
+
+/** Scores texts against a query with the model of an engine, and returns the same as `infer`. */
+export async function rank(model, query, documents) {
+  const signal = AbortSignal.timeout(INFER_TIMEOUT_MILLIS);
+  const response = await send("v1/rerank", { json: { model, query, documents }, signal });
+  const { results } = await jsonOf(response);
+  const data = results.toSorted((a, b) => a.index - b.index).map(({ relevance_score }) => relevance_score);
+  const cut = response.headers.get("rhizome-truncated") ?? undefined;
+  return { ...originOf(response), outputs: [{ name: "score", datatype: "FP32", shape: [data.length], data }], cut };
 }
 
 /** Streams a chat's answer and reasoning to `onText`. Returns the origin, the `finish` reason, and if the input was cut. */

@@ -7,8 +7,9 @@ import { MINUTE_MILLIS } from "./series.js";
 const MAX_STEPS = 150;
 const MAX_EVENTS = 2000;
 
-export const readEvents = (scope, with_outages = false) =>
-  readPatiently("admin/v1/events", { ...scopeQuery(scope), with_outages, limit: MAX_EVENTS });
+/** With the outages, the node also lists the returns of sites that nobody recorded. */
+export const readEvents = (scope) =>
+  readPatiently("admin/v1/events", { ...scopeQuery(scope), with_outages: true, limit: MAX_EVENTS });
 
 function readSteps(query) {
   const minutes = ((query.to_millis || Date.now()) - query.from_millis) / MINUTE_MILLIS;
@@ -25,6 +26,6 @@ async function readReports(scope) {
 }
 
 export async function readHistory(scope) {
-  const [answer, { events, outages }] = await Promise.all([readReports(scope), readEvents(scope, true)]);
+  const [answer, { events, outages }] = await Promise.all([readReports(scope), readEvents(scope)]);
   return { answer, events, outages };
 }

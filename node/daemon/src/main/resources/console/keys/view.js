@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The views of signing in, by an operator's link or with an API key, and the Keys view.
 import { bearer, read, send } from "../api/client.js";
-import { forgetChats } from "../try/saved-chats.js";
+import { chattedModels, forgetChats } from "../try/saved-chats.js";
+import { ConfirmButton } from "../ui/dialog.js";
 import { dateTime } from "../ui/format.js";
 import { Heading } from "../ui/page.js";
 import { html, useEffect } from "../ui/preact.js";
@@ -76,7 +77,12 @@ export function SignInCard() {
           ? html`
               <div class="row spread">
                 <h2 class="status good">Signed in until ${dateTime(operator.expiresMillis)}</h2>
-                <button onClick=${leave.run}>Sign out</button>
+                <${ConfirmButton}
+                  text="Sign out"
+                  question=${() => chattedModels().length > 0 && "Sign out, and delete the saved chats?"}
+                  detail="Only this browser has them."
+                  onConfirm=${leave.run}
+                />
               </div>
               <p class="muted">This browser can manage the mesh and chat. Signing out also deletes its saved chats.</p>
             `

@@ -34,7 +34,10 @@ export function ActionButton({ text, node, preview, question = "", busy, quiet =
     ${
       warnings &&
       html`
-        <${Dialog} title=${question || `${text} on ${node.name}?`} onClose=${asking.clear}>
+        <${Dialog}
+          title=${question || `${text} ${preview.models ? `${preview.models} on ` : ""}${node.name}?`}
+          onClose=${asking.clear}
+        >
           <${Notices} texts=${warnings} />
           <p class="row">
             ${

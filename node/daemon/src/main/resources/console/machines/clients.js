@@ -85,7 +85,9 @@ export function ClientSetup() {
               <${Lines} models=${models} apiKey=${key} />
             `
           : html`
-              <p class="muted">The lines for clients appear here once a model is served.</p>
+              <p class="muted">
+                ${models ? "The lines for clients appear here once a model is served." : "Asking for the models…"}
+              </p>
             `
       }
       ${
@@ -95,7 +97,7 @@ export function ClientSetup() {
         `
       }
       <p class="muted">
-        ${keyed ? "Programs need an API key at this address. " : "Programs need no API key at this address. "}
+        ${keyed !== undefined && `Programs need ${keyed ? "an" : "no"} API key at this address. `}
         ${"On another computer, “Add a machine” gives an address that needs neither a key nor a certificate."}
       </p>
       <h3>For a phone, this prints a QR code</h3>

@@ -133,15 +133,15 @@ function CopyDialog({ model, mesh, onClose }) {
         target
           ? html`
               <p>The machine's Ollama gets it from this mesh, without the internet, and loads it.</p>
-              <fieldset class="controls" disabled=${copying.busy}>
+              <div class="controls">
                 <${Choice}
                   label="To"
-                  options=${[...new Set([...targets, target])].map(({ id, name }) => [id, name])}
+                  options=${[...new Set([...(copying.busy ? [] : targets), target])].map(({ id, name }) => [id, name])}
                   value=${target.id}
                   onChoose=${setChosen}
                 />
-                <button class="primary" onClick=${copying.run}>Copy</button>
-              </fieldset>
+                <button class="primary" aria-disabled=${copying.busy} onClick=${copying.run}>Copy</button>
+              </div>
               <${Arrivals} node=${target} />
               ${copying.busy && GOES_ON}
               <${Problem} error=${copying.error} />

@@ -32,7 +32,7 @@ export function MachinesView({ mesh, problems }) {
     ${
       problems.data?.problems.length > 0 &&
       html`
-        <${Problems} ...${problems.data} />
+        <${Problems} ...${problems.data} stale=${Boolean(problems.error)} />
       `
     }
     <${Notices} tone="muted" texts=${operator && data.self.report?.status.operators === 1 ? [ONE_OPERATOR_KEY] : []} />

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Mesh view: totals, the map, one node's details, and a table of all nodes.
+import { isReady } from "../models/catalogue.js";
 import { count, duration, includesText, latency, rate, sum } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html, useState } from "../ui/preact.js";
@@ -139,7 +140,7 @@ function Fleet({ mesh, selected, parameters }) {
 function Totals({ mesh: { nodes, slowest } }) {
   const alive = nodes.filter((node) => node.info.status === "ALIVE");
   const sites = new Set(nodes.map((node) => node.site));
-  const copies = alive.flatMap((node) => node.info.models).filter((model) => model.state === "READY");
+  const copies = nodes.flatMap((node) => node.info.models).filter(isReady);
   const total = (field) => sum(nodes, (node) => node.report?.[field] ?? 0);
   const sitesAway = sites.size - new Set(nodes.filter((node) => node.up).map((node) => node.site)).size;
   const failed = total("failed_per_second");

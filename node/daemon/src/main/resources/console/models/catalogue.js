@@ -44,7 +44,7 @@ export function catalogueOf({ nodes, summaries }, placement, rollouts = []) {
     const summary = summaries.get(name);
     const wanted = targets.length ? targets.map(({ version }) => version) : [summary.current_version];
     const counted = replicas.filter(
-      (each) => isReady(each) && wanted.includes(each.version) && !each.copy?.not_counted,
+      (each) => isReady(each) && (isAttached(each) || wanted.includes(each.version)) && !each.copy?.not_counted,
     );
     const isShort = summary.state === "ready" && targets.some(({ missing }) => missing > 0);
     const text = isShort ? "short of copies" : summary.state;

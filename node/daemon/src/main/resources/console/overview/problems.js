@@ -55,22 +55,22 @@ function ProblemItem({ problem }) {
   `;
 }
 
-export function Problems({ problems, missing, kind }) {
+/** `stale` is true if the node has not answered since it listed them. */
+export function Problems({ problems, missing, kind, stale }) {
   const [limit, setLimit] = useState(SHOWN_PROBLEMS);
-  const calm = missing.length
-    ? html`
-        <h2 class="status warn">No problems in the parts that answered</h2>
-      `
-    : html`
-        <h2 class="status good">${kind ? "No problems of this kind now" : "No problems now"}</h2>
-      `;
+  const when = stale ? "when the node last answered" : "now";
+  const calm = html`
+    <h2 class="status ${stale || missing.length ? "warn" : "good"}">
+      ${`No problems ${kind ? "of this kind " : ""}${missing.length ? "in the parts that answered" : when}`}
+    </h2>
+  `;
   return html`
     <section class="card" aria-label="Problems">
       ${
         problems.length === 0
           ? calm
           : html`
-              <h2>${count(problems.length, "problem")} now</h2>
+              <h2>${count(problems.length, "problem")} ${when}</h2>
               <ol class="problems">
                 ${problems.slice(0, limit).map(
                   (problem) => html`
@@ -104,6 +104,7 @@ export function ProblemBanner({ poll }) {
   return html`
     <p class="notice ${TONES[worst.severity]}" aria-label="Worst problem">
       <span>
+        ${poll.error && "When the node last answered: "}
         <strong>${worst.subject}</strong>
         <${WithCode} text=${": " + worst.summary} />
       </span>

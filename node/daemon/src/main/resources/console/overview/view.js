@@ -22,7 +22,7 @@ const ProblemsNow = ({ poll, kind }) => html`
   <${Polled}
     poll=${poll}
     show=${(data) => html`
-      <${Problems} ...${data} kind=${kind} />
+      <${Problems} ...${data} kind=${kind} stale=${Boolean(poll.error)} />
     `}
   />
 `;

@@ -3,6 +3,7 @@
 import { fromBase64 } from "../api/bytes.js";
 import { read } from "../api/client.js";
 import { BoxedImage } from "../ui/boxed-image.js";
+import { useDraft } from "../ui/drafts.js";
 import { dateTime } from "../ui/format.js";
 import { Polled } from "../ui/page.js";
 import { html, useState } from "../ui/preact.js";
@@ -58,7 +59,9 @@ export function LatestFrame({ name, isVideo }) {
       `,
     },
   ];
-  const [draft, setDraft] = useState();
+  const [draftJson, setDraftJson] = useDraft(`shape:${name}`, "null");
+  const draft = JSON.parse(draftJson);
+  const setDraft = (changed) => setDraftJson(JSON.stringify(changed));
   // A third point of a line moves its second.
   const addPoint = (point) =>
     setDraft({ ...draft, points: [...(draft.field === "lines" ? draft.points.slice(0, 1) : draft.points), point] });
@@ -66,7 +69,7 @@ export function LatestFrame({ name, isVideo }) {
     <div class="frame">
       <div class="picture">
         <${BoxedImage} label="Frame of ${name}" blob=${blob} findings=${findings} pixels=${FRAME_PIXELS} />
-        <${ShapeOverlay} shapes=${shapes} draft=${draft} onPoint=${addPoint} />
+        <${ShapeOverlay} shapes=${shapes} draft=${!chosen && draft} onPoint=${addPoint} />
       </div>
       <div class="stack">
         ${

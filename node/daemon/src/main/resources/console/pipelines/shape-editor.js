@@ -111,13 +111,20 @@ export function ShapeEditor({ pipeline, shapes, counts, draft, onDraft }) {
 function DraftForm({ draft, onDraft, onDone }) {
   const { noun, points } = SHAPES[draft.field];
   return html`
-    <${Form} class="stack" onSubmit=${({ name }) => onDone({ ...draft, name })}>
+    <${Form} class="stack" onSubmit=${() => onDone(draft)}>
       <p class="muted">
-        Click the ${noun === "line" ? "two ends" : "corners"} of the ${noun} on the frame. Draw on the ground: an object
-        is where the bottom centre of its box is.
+        Click the ${noun === "line" ? "two ends" : "corners"} of the ${noun} on the frame, or set them with the arrow
+        keys and Enter. Draw on the ground: an object is where the bottom centre of its box is.
       </p>
       <${Field} label="Name">
-        <input name="name" required pattern="[a-z0-9][a-z0-9\\-]*" title="Lower-case letters, digits and -" />
+        <input
+          name="name"
+          value=${draft.name ?? ""}
+          onInput=${({ target }) => onDraft({ ...draft, name: target.value })}
+          required
+          pattern="[a-z0-9][a-z0-9\\-]*"
+          title="Lower-case letters, digits and -"
+        />
       <//>
       <p class="row">
         <button class="primary" disabled=${draft.points.length < points}>Review</button>

@@ -53,11 +53,13 @@ const SINK_COLUMNS = [
 
 function PipelineDetails({ name, source, state, faults, inputs, escalations, sinks }) {
   const badges = (counts, noun) =>
-    Object.entries(counts).map(
-      ([outcome, amount]) => html`
-        <span class="badge muted">${noun} ${outcome}: ${amount}</span>
-      `,
-    );
+    Object.entries(counts)
+      .filter(([, amount]) => amount > 0)
+      .map(
+        ([outcome, amount]) => html`
+          <span class="badge muted">${noun} ${outcome}: ${amount}</span>
+        `,
+      );
   return html`
     <section class="card" aria-label=${name}>
       <div class="row">

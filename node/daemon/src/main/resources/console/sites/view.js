@@ -3,7 +3,7 @@
 import { read } from "../api/client.js";
 import { isFleet } from "../mesh/paging.js";
 import { Problems, readProblems } from "../overview/problems.js";
-import { compareText, count, includesText, number, shortTime } from "../ui/format.js";
+import { compareText, count, includesText, localTimes, number, shortTime } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html, useState } from "../ui/preact.js";
 import { MEDIUM_POLL_MILLIS, SLOW_POLL_MILLIS, usePoll } from "../ui/requests.js";
@@ -58,7 +58,13 @@ function dataSpent({ month_bytes: spent, monthly_cap_bytes: cap }) {
 }
 
 const problemBadge = ({ kind, severity, summary }) => html`
-  <a class="badge ${TONES[severity] ?? "info"}" title=${summary} href=${link("overview", { problem: kind })}>${kind}</a>
+  <a
+    class="badge ${TONES[severity] ?? "info"}"
+    title=${localTimes(summary)}
+    href=${link("overview", { problem: kind })}
+  >
+    ${kind}
+  </a>
 `;
 
 const siteLink = ({ id }) => html`
@@ -95,7 +101,7 @@ export function SitesView({ mesh }) {
       />
       <${Table} label="Sites" columns=${COLUMNS} rows=${rows.filter(matches)} empty="No site matches." />
     </section>
-    <${Problems} ...${summary} />
+    <${Problems} ...${summary} stale=${Boolean(sites.error)} />
   `;
   const inReach = sites.data?.rows.filter(({ present }) => present > 0).length;
   const summary = sites.data && `${inReach} of ${count(sites.data.rows.length, "site")} in reach.`;

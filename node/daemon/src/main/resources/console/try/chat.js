@@ -2,6 +2,7 @@
 // A streamed conversation with a language model.
 import { randomHex } from "../api/changes.js";
 import { chat } from "../api/inference.js";
+import { ConfirmButton } from "../ui/dialog.js";
 import { useDraft } from "../ui/drafts.js";
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { useAction } from "../ui/requests.js";
@@ -123,9 +124,19 @@ export function Chat({ model, mesh }) {
     }
   });
 
+  // Send and Stop are one button, so that it keeps the focus.
+  function press(event) {
+    if (!turn.busy) return;
+    event.preventDefault();
+    stop();
+  }
   function open(id) {
     turn.clear();
     setCurrent(saved.find((each) => each.id === id) ?? newChat(model));
+  }
+  function remove() {
+    turn.clear();
+    keep({ ...current, messages: [] });
   }
   const isSaved = saved.some(({ id }) => id === current.id);
   return html`
@@ -144,7 +155,12 @@ export function Chat({ model, mesh }) {
             ${
               isSaved &&
               html`
-                <button onClick=${() => keep({ ...current, messages: [] })}>Delete</button>
+                <${ConfirmButton}
+                  text="Delete"
+                  question=${() => "Delete this chat?"}
+                  detail="Only this browser has it."
+                  onConfirm=${remove}
+                />
               `
             }
           </fieldset>
@@ -164,15 +180,9 @@ export function Chat({ model, mesh }) {
             required
           />
         <//>
-        ${
-          turn.busy
-            ? html`
-                <button key="stop" type="button" onClick=${stop}>Stop</button>
-              `
-            : html`
-                <button key="send" class="primary">Send</button>
-              `
-        }
+        <button class=${turn.busy ? "" : "primary"} type=${turn.busy ? "button" : "submit"} onClick=${press}>
+          ${turn.busy ? "Stop" : "Send"}
+        </button>
       <//>
     </section>
     ${

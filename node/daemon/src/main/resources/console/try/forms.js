@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The request forms. Each calls `onSend` with `{body}`, a Blob, and the text form adds its `texts`.
+// The request forms. Each calls `onSend` with `{body}`, a Blob, and the text form adds its `texts` and `query`.
 import { useDraft } from "../ui/drafts.js";
 import { html } from "../ui/preact.js";
 import { Field, Form } from "../ui/widgets.js";
@@ -42,7 +42,7 @@ function TextForm({ model, inputs, onSend }) {
       shape: [texts.length],
       data: texts.map((text) => (name === "text" ? text : fields[name])),
     }));
-    onSend({ body: jsonBlob(JSON.stringify({ inputs: tensors })), texts });
+    onSend({ body: jsonBlob(JSON.stringify({ inputs: tensors })), texts, query: fields.query });
   }
   const field = ({ name }) => html`
     <${Field} label=${TEXT_LABELS.get(name)}>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The "Try it" view: picks the form that fits a model, and sends a real request.
-import { describeModel, embed, infer, listModels } from "../api/inference.js";
+import { describeModel, embed, infer, listModels, rank } from "../api/inference.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html, useLayoutEffect, useState } from "../ui/preact.js";
 import { useAction, usePoll } from "../ui/requests.js";
@@ -12,7 +12,13 @@ import { formFor } from "./forms.js";
 import { chattedModels } from "./saved-chats.js";
 import { Trace, traced } from "./trace.js";
 
-const ONE_TEXT = [{ name: "text", datatype: "BYTES" }];
+const textInputs = (...names) => names.map((name) => ({ name, datatype: "BYTES" }));
+
+/** The tasks of engines' models that take a form in place of a chat. */
+const ENGINE_FORMS = {
+  embeddings: { inputs: textInputs("text"), send: (model, { texts }) => embed(model, texts) },
+  ranking: { inputs: textInputs("query", "text"), send: (model, { query, texts }) => rank(model, query, texts) },
+};
 
 export function TryView({ mesh, parameters }) {
   const names = usePoll(listModels);
@@ -33,7 +39,7 @@ export function TryView({ mesh, parameters }) {
       <div class="controls">
         <${Choice}
           label="Model"
-          options=${all.map((name) => [name, served.get(name)?.shown ?? `${name} (not served)`])}
+          options=${all.map((name) => [name, served.get(name)?.shown ?? (names.data ? `${name} (not served)` : name)])}
           value=${model}
           onChoose=${(name) => navigate("try", { model: name })}
         />
@@ -43,7 +49,7 @@ export function TryView({ mesh, parameters }) {
   }
   return html`
     <${Heading} title="Try it" summary="Send a request, and see the answer and its path." poll=${names} />
-    <${Polled} poll=${names} show=${show} />
+    <${Polled} poll=${{ ...names, data: names.data ?? (names.error && chattedModels().length > 0) }} show=${show} />
   `;
 }
 
@@ -57,20 +63,32 @@ function ModelTrial({ model, listed, mesh }) {
       `;
     // The models of engines declare no tensors, and some engines do not tell their task.
     const task = listed?.task ?? chosen ?? "chat";
+    const form = ENGINE_FORMS[task];
     return html`
       ${
         listed &&
         !listed.task &&
         html`
           <div class="controls">
-            <${Choice} label="Task" options=${["chat", "embeddings"]} value=${task} onChoose=${setChosen} />
+            <${Choice}
+              label="Task"
+              options=${["chat", ...Object.keys(ENGINE_FORMS)]}
+              value=${task}
+              onChoose=${setChosen}
+            />
           </div>
         `
       }
       ${
-        task === "embeddings"
+        form
           ? html`
-              <${Inference} model=${model} inputs=${ONE_TEXT} mesh=${mesh} send=${({ texts }) => embed(model, texts)} />
+              <${Inference}
+                model=${model}
+                key=${task}
+                inputs=${form.inputs}
+                mesh=${mesh}
+                send=${(request) => form.send(model, request)}
+              />
             `
           : html`
               <${Chat} model=${model} mesh=${mesh} />
@@ -78,9 +96,13 @@ function ModelTrial({ model, listed, mesh }) {
       }
     `;
   }
+  // The view above says so if the node does not answer.
   const onlyChats = metadata.error && chattedModels().includes(model) ? {} : undefined;
   return html`
-    <${Polled} poll=${{ ...metadata, data: metadata.data ?? onlyChats }} show=${show} />
+    <${Polled}
+      poll=${{ error: metadata.error?.status !== 0 && metadata.error, data: metadata.data ?? onlyChats }}
+      show=${show}
+    />
   `;
 }
 

@@ -12,7 +12,7 @@ export function Dialog({ title, closeText = "Cancel", onClose, children }) {
   }, []);
   return html`
     <dialog class="card" ref=${dialog} aria-label=${title} onClose=${onClose}>
-      <div class="row spread">
+      <div class="row spread title">
         <h2>${title}</h2>
         <button onClick=${() => dialog.current.close()}>${closeText}</button>
       </div>
@@ -27,5 +27,26 @@ export function DialogButton({ text, primary = false, show }) {
   return html`
     <button class=${primary ? "primary" : ""} onClick=${() => setOpen(true)}>${text}</button>
     ${open && show(() => setOpen(false))}
+  `;
+}
+
+/** A button that asks before it calls `onConfirm`. The function `question` returns nothing if there is no need. */
+export function ConfirmButton({ text, question, detail, onConfirm }) {
+  const [open, setOpen] = useState(false);
+  function confirm() {
+    setOpen(false);
+    onConfirm();
+  }
+  return html`
+    <button onClick=${() => (question() ? setOpen(true) : onConfirm())}>${text}</button>
+    ${
+      open &&
+      html`
+        <${Dialog} title=${question()} onClose=${() => setOpen(false)}>
+          <p>${detail}</p>
+          <button class="danger" onClick=${confirm}>${text}</button>
+        <//>
+      `
+    }
   `;
 }

@@ -13,6 +13,15 @@ export function Navigation({ views, current }) {
     addEventListener("click", close);
     return () => removeEventListener("click", close);
   }, []);
+  function closeOnEscape({ key }) {
+    if (key !== "Escape") return;
+    menu.current.open = false;
+    menu.current.firstElementChild.focus();
+  }
+  // An open menu would cover what gets the focus next.
+  function closeOnExit({ relatedTarget }) {
+    if (relatedTarget && !menu.current.contains(relatedTarget)) menu.current.open = false;
+  }
   const linksExcept = (absent) =>
     views
       .filter(({ place }) => place !== absent)
@@ -24,7 +33,7 @@ export function Navigation({ views, current }) {
   return html`
     <nav aria-label="Views">
       ${linksExcept("unused")}
-      <details ref=${menu}>
+      <details ref=${menu} onKeyDown=${closeOnEscape} onfocusout=${closeOnExit}>
         <summary>More</summary>
         <div class="menu">${linksExcept("main")}</div>
       </details>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The frame of a view: its heading, the age of its data, and the loading and error states.
-import { duration } from "./format.js";
+import { dateTime, duration } from "./format.js";
 import { html, useEffect, useState } from "./preact.js";
 import { Problem } from "./widgets.js";
 
@@ -34,10 +34,15 @@ function Age({ poll }) {
   `;
 }
 
+const withAge = ({ error, receivedAt }) => ({
+  ...error,
+  message: `${error.message}\nThis page shows the state of ${dateTime(receivedAt)}.`,
+});
+
 /** Shows a poll's error, and its latest data through the function `show`. */
 export function Polled({ poll, show }) {
   return html`
-    <${Problem} error=${poll.error} />
+    <${Problem} error=${poll.error && poll.data && poll.receivedAt ? withAge(poll) : poll.error} />
     ${
       poll.data
         ? show(poll.data)

@@ -7,7 +7,7 @@ import { Heading, Polled } from "../ui/page.js";
 import { html } from "../ui/preact.js";
 import { MEDIUM_POLL_MILLIS, usePoll } from "../ui/requests.js";
 import { Table } from "../ui/table.js";
-import { Meter, WithCode } from "../ui/widgets.js";
+import { Copyable, Meter, WithCode } from "../ui/widgets.js";
 
 const TONES = {
   RUNNING: "info",
@@ -47,25 +47,7 @@ function plan({ step, step_version }, fields) {
   return read("admin/v1/policy/plan", { json: { yaml: JSON.stringify(document) } });
 }
 
-/** The change that `rhizome upgrade finish` makes. */
-const FINISH_MARK = {
-  kind: "Revoked",
-  name: `release6${"a".repeat(44)}`,
-  expected: 0,
-  body: '{"name":"release-0.6","reason":"the upgrade is finished"}',
-  yaml: "name: release-0.6\nreason: the upgrade is finished\n",
-};
-
-async function planFinish() {
-  const [{ mesh, version }, { finish, finish_obstacle }] = await Promise.all([
-    read("admin/v1/policy/status"),
-    read("admin/v1/upgrade"),
-  ]);
-  if (finish === "BLOCKED") throw new Error(`The upgrade cannot be finished yet: ${finish_obstacle}`);
-  const warnings = ["No node can go back to release 0.6 afterwards. This cannot be undone."];
-  return { mesh, basis: version, changes: finish === "DUE" ? [FINISH_MARK] : [], warnings };
-}
-
+/** Nobody can take this step back, so the nodes accept it only with the operator's own key. */
 function Finish({ finish, finish_obstacle }) {
   const text = {
     DUE: "Every node has left release 0.6. The mesh still writes its formats, so that it can go back.",
@@ -79,8 +61,8 @@ function Finish({ finish, finish_obstacle }) {
       ${
         finish === "DUE" &&
         html`
-          <${PlanButton} text="Finish the upgrade" makePlan=${planFinish} />
-          <${OperatorHint} task="finish it" />
+          <p>Once you no longer need the way back, run this with the operator's key. It cannot be undone.</p>
+          <${Copyable} label="command" text="rhizome upgrade finish" />
         `
       }
     </section>
