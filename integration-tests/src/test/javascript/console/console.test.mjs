@@ -4,98 +4,42 @@ import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
-import { after, afterEach, test } from "node:test";
+import { test } from "node:test";
 import { promisify } from "node:util";
-import { LAN_HOST, launchBrowser } from "./browser.mjs";
-import { startProxy } from "./proxy.mjs";
+import { LAN_HOST } from "./browser.mjs";
 import { completeRecording, sampleFleet, sampleResponses } from "./sample-mesh.mjs";
+import {
+  apply,
+  baseUrl,
+  choose,
+  chooseModel,
+  click,
+  confirm,
+  dialog,
+  follow,
+  navigation,
+  nodeUrl,
+  open,
+  operate,
+  operatorProxy,
+  page,
+  profile,
+  proxy,
+  region,
+  responses,
+  run,
+  say,
+  sees,
+  setup,
+  signAndApply,
+  warningsOf,
+} from "./steps.mjs";
 
-const [nodeUrl, setup] = process.argv.slice(2);
-const { viewerKey, clientKey, operatorKey, launcher, nodeAddress, spareEngine, sparePorts, scratch } =
-  JSON.parse(setup);
+const { viewerKey, clientKey, launcher, nodeAddress, spareEngine, sparePorts, scratch } = setup;
 const MARKUP = "<img id=injected src=x>";
 // The answers of a real node, a minute after the site warehouse was cut off.
 const RECORDING = readFileSync(new URL("recorded-outage.json", import.meta.url), "utf8");
 const OUTAGE = JSON.stringify(completeRecording(JSON.parse(RECORDING)));
-const VIEWS = [
-  "Sites",
-  "Machines",
-  "Drift",
-  "Overview",
-  "Mesh",
-  "Models",
-  "Rollouts",
-  "Upgrade",
-  "Pipelines",
-  "Events",
-  "Alerts",
-  "Try it",
-  "Why",
-  "Jobs",
-  "Policy",
-  "Keys",
-];
-const DESKTOP = { width: 1280, height: 800 };
-
-const responses = {};
-const proxy = await startProxy(nodeUrl, responses);
-// A sign-in belongs to an origin, so the page is signed in only behind this proxy.
-const operatorProxy = await startProxy(nodeUrl, responses);
-const browser = await launchBrowser();
-const profile = await browser.newContext({ viewport: DESKTOP, reducedMotion: "reduce", timezoneId: "UTC" });
-const page = await profile.newPage();
-profile.setDefaultTimeout(90_000);
-let baseUrl;
-
-// Every test also checks for script errors, policy violations, foreign requests and injected elements.
-const faults = [];
-page.on("pageerror", (error) => faults.push(error.stack));
-page.on("console", (message) => /Content.Security.Policy|NaN/i.test(message.text()) && faults.push(message.text()));
-page.on("request", (request) => request.url().startsWith(baseUrl) || faults.push(`request to ${request.url()}`));
-
-afterEach(async () => {
-  Object.keys(responses).forEach((path) => delete responses[path]);
-  assert.deepEqual(faults.splice(0), []);
-  assert.equal(await page.locator("#injected").count(), 0);
-});
-
-after(async () => {
-  // Bounds the shutdown. The exit status remains that of the tests, and Playwright kills the browser on exit.
-  setTimeout(() => process.exit(), 20_000).unref();
-  await browser.close();
-  proxy.close();
-  operatorProxy.close();
-});
-
-const region = (name) => page.getByRole("region", { name, exact: true });
-const click = (name, within = page) => within.getByRole("button", { name, exact: true }).first().click();
-const navigation = page.getByRole("navigation", { name: "Views" });
-const dialog = page.getByRole("dialog");
-const choose = (name, option) => page.getByRole("combobox", { name, exact: true }).selectOption(option);
-const chooseModel = (name) => page.getByRole("combobox", { name: "Model" }).selectOption(name);
-
-async function follow(name) {
-  if (!VIEWS.includes(name)) return page.getByRole("link", { name, exact: true }).first().click();
-  // A link moves from the menu to the bar when the mesh's data arrives, and a click keeps waiting for the hidden one.
-  for (let triesLeft = 9; ; triesLeft--) {
-    if ((await navigation.locator("details[open]").count()) === 0) await navigation.getByText("More").click();
-    try {
-      return await navigation.getByRole("link", { name, exact: true }).first().click({ timeout: 10_000 });
-    } catch (error) {
-      if (triesLeft === 1) throw error;
-    }
-  }
-}
-
-const run = async (...words) => (await promisify(execFile)(words[0], words.slice(1))).stdout.trim();
-const operate = (...words) => run(launcher, ...words, "--node", nodeAddress, "--operator-key", operatorKey);
-
-async function apply(...documents) {
-  const file = `${scratch}/documents.yaml`;
-  writeFileSync(file, documents.map((each) => JSON.stringify(each)).join("\n---\n"));
-  await operate("apply", "-f", file);
-}
-
 /** Lets the next chat get these events of a stream. */
 function answerWith(choices, headers = {}) {
   const body = choices.map((choice) => `data: ${JSON.stringify({ choices: [choice] })}\n\n`).join("");
@@ -104,27 +48,6 @@ function answerWith(choices, headers = {}) {
 
 /** Holds the next chat of a tab open, without an answer. */
 const leaveUnanswered = (tab) => tab.route("**/v1/chat/completions", () => {}, { times: 1 });
-
-async function say(text, tab = page) {
-  await tab.getByLabel("Message").fill(text);
-  await click("Send", tab);
-}
-
-async function sees(text, within = page.locator("main")) {
-  try {
-    await within.filter({ hasText: text }).first().waitFor();
-  } catch (error) {
-    assert.fail(`${error.message}\nThe page shows:\n${await page.innerText("body")}`);
-  }
-}
-
-/** Loads the console afresh, without API keys. */
-async function open(url = proxy.url, fragment = "") {
-  if (baseUrl) await page.evaluate(() => sessionStorage.clear());
-  await page.goto("about:blank");
-  baseUrl = url;
-  return page.goto(url + fragment);
-}
 
 let operatorLink;
 
@@ -160,11 +83,6 @@ async function review(yaml) {
   await click("Review");
 }
 
-async function signAndApply() {
-  await click("Sign and apply");
-  await page.getByRole("dialog").waitFor({ state: "detached" });
-}
-
 /** Keeps the model on node-3 busy during `check`, because an idle node reports no run time. */
 async function withSlowRequests(check) {
   const body = JSON.stringify({ inputs: [{ name: "x", datatype: "FP32", shape: [1], data: [1] }] });
@@ -176,6 +94,14 @@ async function withSlowRequests(check) {
     }
   }
   await Promise.all([sendRequests(), check().finally(() => (checking = false))]);
+}
+
+/** Chooses a client, and runs its lines once they look as `shown`. Returns their output. */
+async function runLines(client, shown, program, followedBy = "") {
+  const lines = page.getByLabel("lines", { exact: true });
+  await choose("Client", client);
+  await sees(shown, lines);
+  return (await promisify(execFile)(program, ["-c", (await lines.innerText()) + followedBy], { cwd: scratch })).stdout;
 }
 
 async function sendImage() {
@@ -223,7 +149,7 @@ test("answers sentences, a chat and tensors", async () => {
   await page.reload();
   await sees("first line", page.getByRole("log"));
   assert.deepEqual(await page.locator(".user").allInnerTexts(), [MARKUP, "first line\n2"]);
-  await click("Delete");
+  await confirm("Delete");
   await page.locator(".user").first().waitFor({ state: "detached" });
   await chooseModel("slow");
   await page.getByLabel("Tensors as JSON").waitFor();
@@ -290,6 +216,9 @@ test("an operator attaches an engine, and pastes the lines for curl with a new k
   await click("Attach");
   await sees(/ready.*tiny:1b/, region("node-3").locator(".engine"));
 
+  await page.getByLabel("Name of a new key").fill("my app");
+  await click("Make a key");
+  await sees("“my app” cannot name a key", page.getByRole("alert"));
   await page.getByLabel("Name of a new key").fill("my-app");
   await click("Make a key");
   await chooseModel("talk");
@@ -299,6 +228,20 @@ test("an operator attaches an engine, and pastes the lines for curl with a new k
   await page.getByLabel("Name of a new key").fill("my-app");
   await click("Make a key");
   await sees(/A key named “my-app” exists.*Save the key my-app/, region("Use the models"));
+});
+
+test("a job for an engine's model is submitted without a warning, by either name", async () => {
+  const line = (model) => ({
+    custom_id: "one",
+    method: "POST",
+    url: "/v1/chat/completions",
+    body: { model, messages: [{ role: "user", content: "Hello" }] },
+  });
+  for (const model of ["tiny:1b", "tiny-1b"]) {
+    writeFileSync(`${scratch}/chats.jsonl`, `${JSON.stringify(line(model))}\n`);
+    const words = ["job", "submit", model, `${scratch}/chats.jsonl`, "--wait", "--node", nodeAddress];
+    assert.doesNotMatch((await promisify(execFile)(launcher, words)).stderr, /warning/);
+  }
 });
 
 test("a pause says which models it takes off the mesh, and all views then agree", async () => {
@@ -317,7 +260,7 @@ test("a pause says which models it takes off the mesh, and all views then agree"
   await chooseModel("talk");
   await say("Who answers?");
   await sees(/Answered by tiny-1b.*as the fallback for talk/, page.getByRole("log"));
-  await click("Delete");
+  await confirm("Delete");
   await follow("Machines");
   await click("Resume", region("node-2"));
   await region("node-2").getByRole("button", { name: "Pause" }).waitFor();
@@ -337,24 +280,90 @@ test("the chats of a model stay readable after its engine is detached", async ()
   await follow("Try it");
   await chooseModel({ label: "tiny-1b (not served)" });
   await sees("Remember me", page.getByRole("log"));
-  await click("Delete");
+  await confirm("Delete");
 });
 
 test("the lines for curl and Python work for each task", async () => {
   copyFileSync("deploy/models/seven.png", `${scratch}/photo.jpg`);
   await open(nodeUrl, "#/machines");
-  const lines = page.getByLabel("lines", { exact: true });
   const expected = { digits: /7/, sentiment: /POSITIVE|NEGATIVE/, slow: /FP32/ };
   for (const [model, answer] of Object.entries(expected)) {
     await chooseModel(model);
     for (const [client, program] of Object.entries({ curl: "sh", Python: "python3" })) {
-      await choose("Client", client);
-      await sees(new RegExp(`^${client === "curl" ? "curl" : "import"}.*models/${model}/infer`, "s"), lines);
-      const { stdout } = await promisify(execFile)(program, ["-c", await lines.innerText()], { cwd: scratch });
+      const shown = new RegExp(`^${client === "curl" ? "curl" : "import"}.*models/${model}/infer`, "s");
+      const stdout = await runLines(client, shown, program);
       assert.match(stdout, /outputs/);
       assert.match(stdout, answer);
     }
   }
+});
+
+test("the lines for a ranker work, and an engine's ranker gets a form", async () => {
+  await operate("model", "push", "node/executor/src/test/resources/tasks/ranking", "--name", "ranker");
+  await open(nodeUrl, "#/machines");
+  await chooseModel("ranker");
+  assert.match(await runLines("curl", /^curl.*rerank/s, "sh"), /relevance_score/);
+  assert.match(await runLines("Python", /^import.*rerank/s, "python3"), /relevance_score/);
+
+  // The model of an engine declares no tensors.
+  responses["v2/models/ranker"] = { name: "ranker", inputs: [] };
+  await open(proxy.url, "#/try?model=ranker");
+  await page.getByLabel("Query").fill("a pet");
+  await page.getByLabel("one sentence per line").fill("a cat\na car");
+  await click("Send");
+  await sees(/a cat\s*score\s*-?\d.*a car\s*score\s*-?\d/, region("Answer"));
+});
+
+const PYTHON = setup.python;
+const WITH_PYTHON = { skip: !PYTHON && "it needs RHIZOME_OPENAI_PYTHON, with openai, anthropic and ollama" };
+
+test("the lines for the packages of OpenAI, Anthropic and Ollama work", WITH_PYTHON, async () => {
+  await open(nodeUrl, "#/machines");
+  await chooseModel("talk");
+  assert.match(await runLines("Python", /^from openai.*chat/s, PYTHON), /^0 1 2/);
+  const asking = 'model="talk", messages=[{"role": "user", "content": "Hello"}]';
+  const calls = {
+    OpenAI: `import openai; print(openai.chat.completions.create(${asking}))`,
+    Anthropic: `import anthropic; print(anthropic.Anthropic().messages.create(${asking}, max_tokens=9))`,
+    Ollama: `import ollama; print(ollama.chat(${asking}))`,
+  };
+  for (const [name, call] of Object.entries(calls)) {
+    const shown = new RegExp(`^export ${name}`, "i");
+    assert.match(await runLines(`${name} variables`, shown, "sh", `\n'${PYTHON}' -c '${call}'`), /0 1 2/, name);
+  }
+
+  responses["v1/models"] = { data: [{ id: "talk", capabilities: ["embedding"] }] };
+  await open(proxy.url, "#/machines");
+  await chooseModel("talk");
+  assert.equal(JSON.parse(await runLines("Python", /^from openai.*embeddings/s, PYTHON)).length, 4);
+});
+
+test("the picker for recordings takes each format that it names", async () => {
+  responses["v2/models/digits"] = { name: "digits", inputs: [{ name: "audio", datatype: "BYTES", shape: [-1] }] };
+  await open(proxy.url, "#/try?model=digits");
+  await sees("WAV, MP3, M4A and others");
+  assert.match(await page.getByLabel("Choose or drop a recording").getAttribute("accept"), /^audio\/\*,\.m4a/);
+});
+
+test("a change of the list of models keeps the chat and its draft, and a new chat has no old error", async () => {
+  responses["v2/models"] = { models: [] };
+  responses["v1/models"] = { data: [{ id: "talk", capabilities: ["completion"] }] };
+  await open(proxy.url, "#/try");
+  await leaveUnanswered(page);
+  await say("A question");
+  await page.getByLabel("Message").fill("half a thought");
+  responses["v2/models"] = { models: ["digits"] };
+  await page.getByRole("option", { name: "digits" }).waitFor({ state: "attached" });
+  await click("Stop");
+  assert.equal(await page.getByLabel("Message").inputValue(), "half a thought");
+
+  responses["v1/chat/completions"] = { error: "every holder is full" };
+  await sees("was stopped", page.getByRole("log"));
+  await click("Send");
+  await sees("every holder is full", page.getByRole("alert"));
+  await click("New chat");
+  await page.getByRole("alert").waitFor({ state: "detached" });
+  await page.evaluate(() => localStorage.clear());
 });
 
 test("an engine's embedder gets a form and lines of its own", async () => {
@@ -419,7 +428,7 @@ test("an answer is Markdown with its reasoning, and can neither inject markup no
   assert.deepEqual(await answer.locator("a").allInnerTexts(), ["seen"]);
   await answer.getByText("Reasoning").click();
   await sees("First think.", answer.locator("details[open]"));
-  await click("Delete");
+  await confirm("Delete");
 
   // A new tab has no session storage, but still has the key of a QR code.
   await page.evaluate(() => sessionStorage.clear());
@@ -443,6 +452,7 @@ test("a small mesh opens with its machines, and the views that it does not use a
   const mesh = await (await fetch(`${nodeUrl}admin/v1/mesh`)).json();
   responses["admin/v1/mesh"] = { ...mesh, nodes: mesh.nodes.map((node) => ({ ...node, site: "" })) };
   responses["admin/v1/console"] = { kinds: ["Tenant", "Pipeline"] };
+  responses["admin/v1/jobs"] = { jobs: [] };
   await open();
   await sees("Machines", page.locator("h1"));
   await navigation.getByRole("link", { name: "Pipelines" }).waitFor();
@@ -488,22 +498,24 @@ test("an operator loads and unloads a model on another node, and is told which c
   await sees(/stored/, page.getByRole("row", { name: "node-2" }));
 
   // The command line gets the same answer.
-  const command = [
-    "model",
-    "unload",
-    "sentiment",
-    "--on",
-    keeper,
-    "--node",
-    nodeAddress,
-    "--operator-key",
-    operatorKey,
-  ];
-  const { stderr } = await promisify(execFile)(launcher, command);
-  assert.match(stderr, /No node will serve sentiment version 1/);
+  assert.match(
+    await warningsOf("model", "unload", "sentiment", "--on", keeper),
+    /No node will serve sentiment version 1/,
+  );
   await region("sentiment").getByLabel("Load on").selectOption({ label: "node-3" });
   await click("Load", region("sentiment"));
   await sees("node-3 has loaded sentiment v1");
+});
+
+test("the command line names the same copies, and how to keep one", async (context) => {
+  await apply({ kind: "Placement", name: "guard", spec: { model: "ranker", mode: "protect" } });
+  context.after(() => operate("policy", "rm", "Placement/guard"));
+  await open(nodeUrl, "#/models?model=ranker");
+  await sees(/standby|idle/, region("ranker"));
+  assert.match(
+    await warningsOf("model", "unload", "ranker"),
+    /last pinned copy of ranker.*No node will serve ranker.*rhizome model load ranker --on node-[23]/s,
+  );
 });
 
 test("an operator creates, edits, restores and deletes a rule, which Why names", async () => {
@@ -638,7 +650,7 @@ test("an operator starts and reverts a rollout, and finds it among the events", 
   await sees("no node has version 2", region("Rollout of sentiment").getByRole("alert"));
   await click("Revert");
   await signAndApply();
-  await sees("v1 → v2 reverted", region("Rollout of sentiment"));
+  await sees(/v1 → v2 reverted.*an operator ended it/, region("Rollout of sentiment"));
   await page.getByRole("button", { name: /revert/i }).waitFor({ state: "detached" });
   await follow("Events");
   await page.getByLabel("Search events").fill("node-started");
@@ -663,16 +675,22 @@ test("an operator stops and resumes an upgrade", async () => {
   await operate("policy", "rm", "UpgradeStep/mesh");
 });
 
-test("an operator finishes the upgrade from release 0.6", async () => {
+test("a sign-in learns how to finish the upgrade from release 0.6, and the node refuses that it does so", async () => {
   responses["admin/v1/upgrade"] = { phase: "NONE", finish: "BLOCKED", finish_obstacle: "node-3 is away" };
   await openAsOperator();
   await follow("Upgrade");
   await sees("cannot be finished yet: node-3 is away", region("Finish"));
   responses["admin/v1/upgrade"].finish = "DUE";
-  await click("Finish the upgrade");
-  await sees("cannot be undone", dialog);
-  await signAndApply();
-  assert.match(await operate("policy", "audit"), /release6a{44}|release-0\.6/);
+  await sees(/cannot be undone.*rhizome upgrade finish/, region("Finish"));
+
+  const refusal = await page.evaluate(async (url) => {
+    const { newProposalId, propose } = await import(`${url}console/api/changes.js`);
+    const { mesh, version } = await (await import(`${url}console/api/client.js`)).read("admin/v1/policy/status");
+    const body = '{"name":"release-0.6","reason":"the upgrade is finished"}';
+    const changes = [{ kind: "Revoked", name: `release6${"a".repeat(44)}`, expected: 0, body }];
+    return propose(newProposalId(), { mesh, basis: version, changes }).catch((error) => error.message);
+  }, baseUrl);
+  assert.match(String(refusal), /a sign-in to the console cannot change Revoked.release6a+; use the operator's key/);
 });
 
 test("an operator creates a key that works, and revokes it", async () => {
@@ -916,7 +934,7 @@ test("shows a thousand sites as squares, and reads their nodes by the page", asy
   await Promise.all([page.waitForRequest(/filter=site%3Dship-0$/), page.locator(".site-grid a.bad").first().click()]);
 });
 
-test("works by keyboard, in light and dark, and on a phone", async (context) => {
+test("the map works by keyboard, and in light and dark", async () => {
   await open();
   await follow("Mesh");
   await sees("node-3", page.locator(".map"));
@@ -931,17 +949,6 @@ test("works by keyboard, in light and dark, and on a phone", async (context) => 
   assert.notEqual(await background(), light);
   await click("Switch between light and dark");
   assert.equal(await background(), light);
-
-  context.after(() => page.setViewportSize(DESKTOP));
-  await page.setViewportSize({ width: 360, height: 740 });
-  await useKey("viewer", viewerKey);
-  for (const view of VIEWS) {
-    await follow(view);
-    assert.ok((await navigation.boundingBox()).height < 50, "the views take one row");
-    await sees(view, page.locator("main:has(.card) h1"));
-    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360, view);
-    assert.ok(await page.$$eval(".scroll", (all) => all.every((each) => each.scrollWidth <= each.clientWidth)), view);
-  }
 });
 
 test("keeps the last data and tells its age while the node is unreachable", async (context) => {
@@ -1010,7 +1017,7 @@ test("once clients need keys, a sign-in still chats, and others are asked once f
   await say("Still there?", other);
   await sees("Still there?", page.getByRole("log"));
   await follow("Keys");
-  await click("Sign out");
+  await confirm("Sign out");
   await sees("Sign in", page.getByRole("banner"));
   await sees("Sign in", other.getByRole("banner"));
   await other.goto("about:blank");

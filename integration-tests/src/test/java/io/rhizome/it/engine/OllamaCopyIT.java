@@ -11,7 +11,6 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
 import io.rhizome.it.Directories;
 import io.rhizome.it.LocalMesh;
-import io.rhizome.it.PortPlan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -32,7 +31,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
@@ -66,32 +64,23 @@ final class OllamaCopyIT {
 
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-  private final List<Process> ollamas = new ArrayList<>();
-  private final List<String> urls = new ArrayList<>();
+  private final List<OllamaServer> ollamas = new ArrayList<>();
   private LocalMesh mesh;
-  private Path installed;
 
   @BeforeAll
   void start() throws IOException, InterruptedException {
-    installed = Path.of(System.getenv().getOrDefault("RHIZOME_REAL_ENGINES", "")).toAbsolutePath();
-    if (!Files.exists(installed.resolve("smol-q8.gguf"))) {
-      String why = "it needs RHIZOME_REAL_ENGINES from .ci/install-engines";
-      System.out.println("SKIPPED OllamaCopyIT: " + why);
-      Assumptions.abort(why);
+    if (!OllamaServer.isInstalled()) {
+      System.out.println("SKIPPED OllamaCopyIT: " + OllamaServer.UNAVAILABLE);
+      Assumptions.abort(OllamaServer.UNAVAILABLE);
     }
     mesh = LocalMesh.create(Checkout.find(), 2);
     mesh.useQuickJit();
-    Path all = installed.resolve("models");
-    try (Stream<Path> files = Files.walk(all)) {
-      for (Path file : files.filter(Files::isRegularFile).toList()) {
-        Path copy = models(1).resolve(all.relativize(file));
-        Files.createDirectories(copy.getParent());
-        Files.copy(file, copy);
-      }
-    }
     for (int i = 1; i <= 2; i++) {
-      urls.add("http://127.0.0.1:" + PortPlan.freeTcpPort());
-      startOllama(i, program());
+      ollamas.add(OllamaServer.in(mesh.directory(), String.valueOf(i)));
+    }
+    ollamas.getFirst().addInstalledModels();
+    for (OllamaServer ollama : ollamas) {
+      ollama.start(OllamaServer.program());
     }
     mesh.node(1).start("--set", "engines=" + ollama(1));
     // The limit leaves time to cut a copy.
@@ -107,40 +96,9 @@ final class OllamaCopyIT {
     await(() -> mesh.tryToOperate(2, "engine", "ls").out().contains("Ollama"));
   }
 
-  private void startOllama(int i, String program) throws IOException {
-    ProcessBuilder builder =
-        new ProcessBuilder(program, "serve")
-            .redirectErrorStream(true)
-            .redirectOutput(mesh.directory().resolve("ollama-" + i + ".log").toFile());
-    builder
-        .environment()
-        .putAll(
-            Map.of(
-                "HOME",
-                mesh.directory().resolve("home-" + i).toString(),
-                "OLLAMA_HOST",
-                ollama(i),
-                "OLLAMA_MODELS",
-                models(i).toString(),
-                "OLLAMA_NO_CLOUD",
-                "1",
-                // A pull that turns to a public registry fails on this machine.
-                "HTTPS_PROXY",
-                ollama(i),
-                "OLLAMA_CONTEXT_LENGTH",
-                "256"));
-    ollamas.add(builder.start());
-  }
-
-  private static void kill(Process ollama) {
-    List<ProcessHandle> runners = ollama.descendants().toList();
-    ollama.destroyForcibly().onExit().join();
-    runners.forEach(ProcessHandle::destroyForcibly);
-  }
-
   @AfterAll
   void stop() {
-    ollamas.forEach(OllamaCopyIT::kill);
+    ollamas.forEach(OllamaServer::close);
     if (mesh != null) {
       mesh.close();
     }
@@ -313,8 +271,8 @@ spec: {model: "pirate:135m", replicas: {min: 2}}
     Assumptions.assumeFalse(
         newOllama.isEmpty(), "set RHIZOME_NEW_OLLAMA to the program of Ollama 0.40");
     String kept = create(2, "kept:1b");
-    kill(ollamas.get(1));
-    startOllama(2, newOllama);
+    ollamas.get(1).close();
+    ollamas.get(1).start(newOllama);
     await(() -> digest(ollama(2), kept).isPresent());
 
     String created = create(2, "created:1b");
@@ -457,7 +415,11 @@ spec: {model: "pirate:135m", replicas: {min: 2}}
   private Command runOllama(String... arguments) throws IOException, InterruptedException {
     List<String> words =
         new ArrayList<>(
-            List.of("env", "HOME=" + mesh.directory(), "OLLAMA_HOST=" + node(2), program()));
+            List.of(
+                "env",
+                "HOME=" + mesh.directory(),
+                "OLLAMA_HOST=" + node(2),
+                OllamaServer.program()));
     words.addAll(List.of(arguments));
     return Command.run(mesh.directory(), LIMIT, words);
   }
@@ -517,16 +479,12 @@ spec: {model: "pirate:135m", replicas: {min: 2}}
     return JSON.createObjectNode().put("model", model).toString();
   }
 
-  private String program() {
-    return installed.resolve("ollama/bin/ollama").toString();
-  }
-
   private Path models(int i) {
-    return mesh.directory().resolve("ollama-" + i);
+    return ollamas.get(i - 1).models();
   }
 
   private String ollama(int i) {
-    return urls.get(i - 1);
+    return ollamas.get(i - 1).url();
   }
 
   private String node(int i) {

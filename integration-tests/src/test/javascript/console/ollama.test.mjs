@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// Manages the models of two real Ollamas in Chromium, and asks each Ollama itself what happened. ConsoleIT runs this
+// file. The tests build on each other, and generate no token.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { click, dialog, follow, page, region, sees, setup, signIn, warningsOf } from "./steps.mjs";
+
+const MODEL = "smol:135m";
+
+const row = (node) => region(node).getByRole("row", { name: MODEL });
+
+/** Returns for each Ollama whether it lists the model: among its files for "tags", and in its memory for "ps". */
+async function listed(route) {
+  const lists = await Promise.all(setup.ollamas.map(async (url) => (await fetch(`${url}/api/${route}`)).json()));
+  return lists.map(({ models }) => models.some(({ name }) => name === MODEL));
+}
+
+/** Waits until gossip has told the console's node who has the model. */
+async function awaitHolders(names) {
+  await follow("Models");
+  await sees(new RegExp(`^${names}$`), page.locator("[data-title=Machines]"));
+  await follow("Machines");
+}
+
+test("a copy is offered only to a machine with an Ollama", async () => {
+  await signIn();
+  await sees("No engine", region("node-2"));
+  await click("Copy to", row("node-1"));
+  await sees("No machine that is up has an Ollama without this model", dialog);
+  await click("Close", dialog);
+  await click("Attach an engine", region("node-2"));
+  await page.getByLabel("Its address").fill(setup.ollamas[1]);
+  await click("Attach", dialog);
+  await sees(/Ollama.*It has no model yet/, region("node-2"));
+});
+
+test("Load puts the model into Ollama's memory", async () => {
+  await click("Load", row("node-1"));
+  await sees(/loaded, \d+.*B/, row("node-1"));
+  assert.deepEqual(await listed("ps"), [true, false]);
+});
+
+test("Copy brings it to the other Ollama, and loads it there", async () => {
+  await click("Copy to", row("node-1"));
+  await click("Copy", dialog);
+  await dialog.waitFor({ state: "detached" });
+  await sees(/loaded, \d+.*B/, row("node-2"));
+  assert.deepEqual(await listed("tags"), [true, true]);
+  assert.deepEqual(await listed("ps"), [true, true]);
+});
+
+test("Unload frees the memory of that machine only", async () => {
+  await click("Unload", row("node-1"));
+  await sees("idle", row("node-1"));
+  assert.deepEqual(await listed("ps"), [false, true]);
+  assert.deepEqual(await listed("tags"), [true, true]);
+});
+
+test("Delete asks, deletes on that machine only, and warns of the last copy as the command line does", async () => {
+  await awaitHolders("node-1, node-2");
+  await click("Delete", row("node-2"));
+  await sees(`Delete ${MODEL} from node-2?`, dialog);
+  assert.doesNotMatch(await dialog.innerText(), /No node|No other node/);
+  await click("Delete", dialog);
+  await sees("It has no model yet", region("node-2"));
+  assert.deepEqual(await listed("tags"), [true, false]);
+
+  await awaitHolders("node-1");
+  await click("Delete", row("node-1"));
+  await sees(`No other node has the files of ${MODEL}`, dialog);
+  const shown = await dialog.locator(".notice").allInnerTexts();
+  await click("Cancel", dialog);
+  assert.deepEqual(await listed("tags"), [true, false]);
+  assert.deepEqual((await warningsOf("model", "rm", MODEL)).match(/(?<=^warning: )No .*/gm), shown);
+  await sees("It has no model yet", region("node-1"));
+  assert.deepEqual(await listed("tags"), [false, false]);
+});
