@@ -26,11 +26,15 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Converts jobs and their results to API messages. */
 public final class JobMessages {
   /** The request prefix searched for the id, which follows the model's name and version. */
   private static final int ID_WITHIN_BYTES = 4 << 10;
+
+  /** The words by which an error names the first row of a request, as in "row 0, column 'age'". */
+  private static final Pattern FIRST_ROW = Pattern.compile("(?<=^|: )(row|text|image) 0\\b");
 
   private JobMessages() {}
 
@@ -157,7 +161,7 @@ public final class JobMessages {
     if (result.failed()) {
       byte[] start = pages.itemStart(result, ID_WITHIN_BYTES);
       return message
-          .setError(result.error())
+          .setError(errorOf(result, start))
           .setId(RequestHead.idIn(start))
           .setBatch(BatchLine.isStartOf(start))
           .build();
@@ -167,5 +171,15 @@ public final class JobMessages {
     } catch (IOException e) {
       throw malformed(result, e);
     }
+  }
+
+  /**
+   * An item fails in a request of its own, so the stored error of each row of a table names row 0.
+   * Only a reader can give it the item's number, because another site numbers its part from 0.
+   */
+  private static String errorOf(ItemResult failed, byte[] requestStart) {
+    return requestStart.length > 0 && RequestHead.countRows(requestStart) == 1
+        ? FIRST_ROW.matcher(failed.error()).replaceFirst("$1 " + failed.item())
+        : failed.error();
   }
 }

@@ -602,6 +602,36 @@ class JobServiceTest {
     assertThat(results(ReadResultsRequest.newBuilder().setId("a").setFailedOnly(true))).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          1 | row 0, column 'age': 0 is unknown  | row 2, column 'age': 0 is unknown
+          1 | text 0 has too many tokens         | text 2 has too many tokens
+          1 | input 'pixels': image 0: not a PNG | input 'pixels': image 2: not a PNG
+          1 | row 0, column 'a': row 0 is no age | row 2, column 'a': row 0 is no age
+          1 | the engine lacks row 0             | the engine lacks row 0
+          5 | row 0, column 'age': 0 is unknown  | row 0, column 'age': 0 is unknown
+          """)
+  void theErrorOfAnItemOfOneRowNamesTheItemsNumber(int rows, String stored, String shown)
+      throws Exception {
+    SubmitJobRequest.Builder item = item(0).toBuilder();
+    item.getItemBuilder().addInputsBuilder().setName("x").addShape(rows).addShape(20);
+    BlockingClientCall<SubmitJobRequest, JobInfo> call = as(acme).submitJob();
+    assertThat(call.write(SubmitJobRequest.newBuilder().setSpec(spec("a")).build())).isTrue();
+    for (int i = 0; i < 3; i++) {
+      assertThat(call.write(item.build())).isTrue();
+    }
+    call.halfClose();
+    assertThat(call.read()).isNotNull();
+    jobs.failItem("a", 2, stored);
+
+    assertThat(results(ReadResultsRequest.newBuilder().setId("a")))
+        .extracting(JobResult::getError)
+        .containsExactly(shown);
+  }
+
   private List<JobResult> results(ReadResultsRequest.Builder request) throws Exception {
     BlockingClientCall<?, JobResult> call = as(acme).readResults(request.build());
     List<JobResult> results = new ArrayList<>();
