@@ -6,6 +6,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** Writes CSV (RFC 4180) in which a spreadsheet evaluates no text as a formula. */
 public final class CsvWriter {
@@ -17,7 +18,36 @@ public final class CsvWriter {
 
   private static final int USUAL_CELL_CHARACTERS = 16;
 
+  /** The kinds of characters, as bits. A digit has none. */
+  private static final int POINT = 1;
+
+  private static final int OTHER_PRINTABLE = 2;
+  private static final int UNPRINTABLE = 4;
+
+  /** Spreadsheets split at semicolons and tabs too, depending on their settings. */
+  private static final int NEEDS_QUOTES = 8;
+
+  /** The kinds of ASCII. Looking them up needs no branch, which a table's digits would mislead. */
+  private static final int[] KINDS = IntStream.range(0, 128).map(CsvWriter::kindOf).toArray();
+
   private CsvWriter() {}
+
+  private static int kindOf(int ascii) {
+    if (ascii >= '0' && ascii <= '9') {
+      return 0;
+    }
+    int kind = ascii == '.' ? POINT : ascii < ' ' || ascii > '~' ? UNPRINTABLE : OTHER_PRINTABLE;
+    return "\",;\t\n".indexOf(ascii) >= 0 ? kind | NEEDS_QUOTES : kind;
+  }
+
+  /** Returns the kinds of a text's characters from an index on. Beyond ASCII, all count as DEL. */
+  private static int kindsIn(String text, int from) {
+    int kinds = 0;
+    for (int i = from; i < text.length(); i++) {
+      kinds |= KINDS[Math.min(text.charAt(i), KINDS.length - 1)];
+    }
+    return kinds;
+  }
 
   /** Prints a row of cells that {@link #text} or {@link #values} made. */
   public static void row(PrintWriter out, List<String> cells) {
@@ -52,35 +82,23 @@ public final class CsvWriter {
   }
 
   /**
-   * Returns true for printable ASCII that cannot begin a formula, or has only digits and one point
-   * after a minus. Most cells are such, and matching millions of them against the patterns takes
-   * seconds.
+   * Returns true for printable ASCII that cannot begin a formula, or has only digits and points
+   * after a minus and a digit. Most cells are such, and matching millions of them against the
+   * patterns takes seconds.
    */
   private static boolean isHarmless(String text) {
-    int points = 0;
-    int others = 0;
-    for (int i = 0; i < text.length(); i++) {
-      char next = text.charAt(i);
-      if (next < ' ' || next > '~') {
-        return false;
-      }
-      points += next == '.' ? 1 : 0;
-      others += next != '.' && (next < '0' || next > '9') ? 1 : 0;
-    }
     char first = text.isEmpty() ? '0' : text.charAt(0);
-    return first == '-'
-        ? others == 1 && points <= 1 && text.length() > others + points
-        : first != ' ' && first != '=' && first != '+' && first != '@';
+    if (first == '-') {
+      return text.length() > 1 && text.charAt(1) != '.' && (kindsIn(text, 1) & ~POINT) == 0;
+    }
+    return (kindsIn(text, 0) & UNPRINTABLE) == 0
+        && first != ' '
+        && first != '='
+        && first != '+'
+        && first != '@';
   }
 
-  /** Spreadsheets split at semicolons and tabs too, depending on their settings. */
   private static String quote(String cell) {
-    for (int i = 0; i < cell.length(); i++) {
-      char next = cell.charAt(i);
-      if (next == '"' || next == ',' || next == ';' || next == '\t' || next == '\n') {
-        return '"' + cell.replace("\"", "\"\"") + '"';
-      }
-    }
-    return cell;
+    return (kindsIn(cell, 0) & NEEDS_QUOTES) == 0 ? cell : '"' + cell.replace("\"", "\"\"") + '"';
   }
 }
