@@ -44,10 +44,11 @@ final class TableJobRow implements JobNode.Row {
     String python = Path.of(System.getenv(PYTHON)).toAbsolutePath().toString();
     String script = node.mesh().checkout().root().resolve(SCRIPT).toString();
     node.run(List.of(python, script, "make", Integer.toString(ROWS)));
+    // A node with a model warms up while it is idle, which would slow the script.
+    double ofScript = node.time(List.of(python, script, "score"));
     node.publish("push", "trees.json", "--python", python);
 
     Readings readings = node.runJob("rows.csv", "by-job.csv", "--input rows.csv");
-    double ofScript = node.time(List.of(python, script, "score"));
 
     return readings
         .with("script_s", ofScript)
