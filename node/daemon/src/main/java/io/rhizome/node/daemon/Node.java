@@ -202,7 +202,7 @@ public final class Node implements AutoCloseable {
     boolean ready = phase.compareAndSet(Phase.STARTING, Phase.READY);
     publishReadiness();
     if (ready) {
-      WarmUpWiring.continueWhileIdle(cluster, requests);
+      WarmUpWiring.continueWhileIdle(cluster, requests, features);
     }
     return ready;
   }

@@ -25,6 +25,7 @@ import io.rhizome.node.daemon.warmup.StandInModel;
 import io.rhizome.node.daemon.warmup.WarmUpClient;
 import io.rhizome.node.engines.EngineRegistry;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.PublicService;
 import io.rhizome.node.mesh.identity.MeshTls;
 import io.rhizome.node.mesh.identity.OperatorProofs;
@@ -157,20 +158,21 @@ final class WarmUpWiring {
   }
 
   /** Warms up the routes of the models that are loaded now or later, while the node is idle. */
-  static void continueWhileIdle(ClusterWiring cluster, ServingWiring requests) {
+  static void continueWhileIdle(
+      ClusterWiring cluster, ServingWiring requests, List<Feature> features) {
     if (isWanted()) {
       IdleWarmUp warmUp =
           cluster.shutdown.add(
               new IdleWarmUp(
                   requests.local.models(),
                   requests.local.executor(),
-                  new IdlePort(cluster, requests)));
+                  new IdlePort(cluster, requests, features)));
       cluster.membership.onChange(view -> warmUp.onModelsChanged());
       warmUp.onModelsChanged();
     }
   }
 
-  private record IdlePort(ClusterWiring cluster, ServingWiring requests)
+  private record IdlePort(ClusterWiring cluster, ServingWiring requests, List<Feature> features)
       implements IdleWarmUp.Port {
     /** A node with peers sends each fourth request through the mesh. */
     private static final int FORWARDED_SHARE = 4;
@@ -209,7 +211,9 @@ final class WarmUpWiring {
 
     @Override
     public boolean isBusy() {
-      return requests.serving.activeRequests() > 0 || requests.local.executor().hasRuntimeTrial();
+      return requests.serving.activeRequests() > 0
+          || requests.local.executor().hasRuntimeTrial()
+          || features.stream().anyMatch(Feature::isBusy);
     }
 
     @Override

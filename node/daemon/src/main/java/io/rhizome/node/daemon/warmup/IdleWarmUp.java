@@ -88,7 +88,7 @@ public final class IdleWarmUp implements AutoCloseable {
     /** Starts the stand-ins. Blocks. */
     StandIns openStandIns() throws IOException, InterruptedException;
 
-    /** Returns whether the node has work now, such as a request or a trial of a runtime. */
+    /** Returns whether the node has work now, such as a request, a job or a runtime's trial. */
     boolean isBusy();
 
     /** The number of requests that have ended at the node. */

@@ -371,6 +371,11 @@ public final class JobsFeature implements Feature, ClientRoutes {
   }
 
   @Override
+  public boolean isBusy() {
+    return enabled && site.isBusy();
+  }
+
+  @Override
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
     if (enabled) {

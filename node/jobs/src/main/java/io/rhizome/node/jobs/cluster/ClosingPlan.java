@@ -42,6 +42,9 @@ final class ClosingPlan {
   /** The time without work before the store closes. It lets a client fetch a job's results. */
   static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  /** A client pauses for some seconds between a job's steps, such as its end and its results. */
+  static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
   /** The time that a frozen node waits for the others. */
   static final long FROZEN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -63,6 +66,9 @@ final class ClosingPlan {
   /** The time of the last use, or of freezing. */
   private long sinceNanos;
 
+  /** The time until which the last work counts. A store may stay open without any. */
+  private long busyUntilNanos;
+
   /**
    * Counts the summary's nodes that are not live. A live one need not report while it is closed.
    */
@@ -81,6 +87,7 @@ final class ClosingPlan {
     this.self = self;
     this.goneNanos = goneNanos;
     this.sinceNanos = nowNanos;
+    this.busyUntilNanos = nowNanos;
     if (stored.isPresent()) {
       phase = CLOSED;
       summary = stored.get();
@@ -106,6 +113,16 @@ final class ClosingPlan {
   /** Returns since when nodes were absent while the store was closed. */
   Map<String, Long> absences() {
     return new TreeMap<>(absentSince);
+  }
+
+  /** Notes a use for work of this node, such as an upload, a slice or a page of results. */
+  void onWork(long nowNanos) {
+    busyUntilNanos = nowNanos + BUSY_NANOS;
+    onUse(nowNanos);
+  }
+
+  boolean hasRecentWork(long nowNanos) {
+    return nowNanos - busyUntilNanos < 0;
   }
 
   void onUse(long nowNanos) {

@@ -231,7 +231,12 @@ public final class IgniteSite implements JobStores, AutoCloseable {
 
   @Override
   public void use() {
-    update(plan::onUse);
+    update(plan::onWork);
+  }
+
+  /** Returns whether the store opens, or had work in the last seconds. */
+  public synchronized boolean isBusy() {
+    return isOpening() || plan.hasRecentWork(nanoTime.getAsLong());
   }
 
   @Override

@@ -29,6 +29,20 @@ class ClosingPlanTest {
     assertThat(plan.phase()).isEqualTo(CLOSED);
   }
 
+  @Test
+  void onlyWorkOfTheLastSecondsIsRecentAlthoughAnAbsentNodeKeepsTheStoreOpen() {
+    ClosingPlan plan = new ClosingPlan("a", Optional.empty(), Long.MAX_VALUE, NOW_NANOS);
+    assertThat(plan.hasRecentWork(NOW_NANOS)).isFalse();
+
+    plan.onWork(NOW_NANOS);
+    long laterNanos = NOW_NANOS + ClosingPlan.BUSY_NANOS;
+    assertThat(plan.hasRecentWork(laterNanos - 1)).isTrue();
+
+    assertThat(plan.beginFreeze(laterNanos, List.of(), Optional.empty())).isFalse();
+    assertThat(plan.phase()).isEqualTo(StorePhase.OPEN);
+    assertThat(plan.hasRecentWork(laterNanos)).isFalse();
+  }
+
   private static ClosingPlan frozenPlan() {
     SortedSet<String> nodes = new TreeSet<>(List.of("a", "b", "c"));
     ClosingPlan plan = new ClosingPlan("a", Optional.empty(), Long.MAX_VALUE, 0);

@@ -39,6 +39,14 @@ public interface Feature {
     return List.of();
   }
 
+  /**
+   * Returns whether a client waits for work other than requests, so that the node's warm-up must
+   * leave the cores to it. Thread-safe; does not block.
+   */
+  default boolean isBusy() {
+    return false;
+  }
+
   /** Begins the feature's work. May block: the node is ready once all features have started. */
   default void start() throws InterruptedException {}
 
