@@ -12,7 +12,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class CsvWriterTest {
   @ParameterizedTest
-  @ValueSource(strings = {"", "12.5", "-12.5", "-.5", "-1.234.567", "-1,5", "-1e-3", "a=b", "größe"})
+  @ValueSource(
+      strings = {"", "12.5", "-12.5", "-.5", "-1.234.567", "-1,5", "-1e-3", "a=b", "größe"})
   void keepsNumbersAndTexts(String cell) {
     assertThat(CsvWriter.text(cell)).isEqualTo(cell);
   }
