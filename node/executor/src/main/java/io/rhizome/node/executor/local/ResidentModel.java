@@ -12,6 +12,7 @@ import io.rhizome.node.executor.Tensors;
 import io.rhizome.node.executor.backend.LoadedModel;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Manifest;
+import io.rhizome.store.TensorSpec;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -125,6 +126,13 @@ final class ResidentModel {
   List<Tensor> run(List<Tensor> inputs, List<String> wanted, StopSignal stop)
       throws InferenceException {
     return steps.run(inputs, new TaskOptions(wanted, 0), calls(stop));
+  }
+
+  /** Returns what a trial asks for: the model's own outputs, or else the answer of its task. */
+  List<String> outputsOfTrial() {
+    return manifest().task() == null
+        ? manifest().outputs().stream().map(TensorSpec::name).toList()
+        : List.of();
   }
 
   /** Returns the model calls of a trial, whose times nobody reads. */

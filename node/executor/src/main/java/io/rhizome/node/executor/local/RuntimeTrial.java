@@ -14,7 +14,6 @@ import io.rhizome.node.executor.local.RuntimeVerdicts.Outcome;
 import io.rhizome.node.executor.local.RuntimeVerdicts.Verdict;
 import io.rhizome.node.executor.tasks.TruncatedRows;
 import io.rhizome.store.FileTrees;
-import io.rhizome.store.TensorSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -220,10 +219,7 @@ final class RuntimeTrial {
       throw new InferenceException(Code.CANCELLED, "the model is unloaded");
     }
     try {
-      List<String> wanted =
-          samples.ofTexts()
-              ? List.of()
-              : resident.manifest().outputs().stream().map(TensorSpec::name).toList();
+      List<String> wanted = samples.ofTexts() ? List.of() : resident.outputsOfTrial();
       return TruncatedRows.without(model.run(request, wanted, stop));
     } finally {
       resident.release();

@@ -210,8 +210,7 @@ final class WarmUp {
   private static void trial(ResidentModel resident, Sizes sizes, List<Tensor> inputs)
       throws InferenceException {
     try {
-      List<String> all = resident.manifest().outputs().stream().map(TensorSpec::name).toList();
-      resident.run(inputs, all, StopSignal.never());
+      resident.run(inputs, resident.outputsOfTrial(), StopSignal.never());
     } catch (InferenceException e) {
       if (e.code() == Code.OUT_OF_MEMORY) {
         throw e;

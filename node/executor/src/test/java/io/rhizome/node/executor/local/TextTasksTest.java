@@ -17,6 +17,8 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.RecordingListener;
 import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.backend.Backend;
+import io.rhizome.node.executor.backend.LoadedModel;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.node.executor.tasks.TaskType;
@@ -65,6 +67,16 @@ class TextTasksTest {
   /** Loads a repository as a node gets it: with the files that its manifest names. */
   private TaskSpec load(String name, List<TensorSpec> inputs, List<TensorSpec> outputs)
       throws Exception {
+    return load(executor, "onnx", name, inputs, outputs);
+  }
+
+  private TaskSpec load(
+      LocalExecutor into,
+      String engine,
+      String name,
+      List<TensorSpec> inputs,
+      List<TensorSpec> outputs)
+      throws Exception {
     TaskFiles files = TaskFiles.in(REPOSITORIES.resolve(name));
     TaskType type = TaskType.of(files).orElseThrow();
     TaskSpec task = type.describe(files, inputs, outputs);
@@ -79,7 +91,7 @@ class TextTasksTest {
         new Manifest(
             name,
             1,
-            "onnx",
+            engine,
             described,
             inputs,
             outputs,
@@ -87,7 +99,7 @@ class TextTasksTest {
             List.of(),
             List.of(),
             task);
-    await(executor.load(id(name), manifest, scratch, Device.CPU));
+    await(into.load(id(name), manifest, scratch, Device.CPU));
     return task;
   }
 
@@ -107,6 +119,37 @@ class TextTasksTest {
     assertThat(batch.name()).isEqualTo("embedding");
     assertThat(batch.shape()).containsExactly(3L, 4L);
     assertThat(floats(batch)).containsExactly(1, 0, 0, 0, 1, 0, 0, 0, 0, 1, 0, 0);
+  }
+
+  @Test
+  void loadsAnEmbedderWhoseFileHasASecondOutput() throws Exception {
+    Backend bert =
+        new Backend() {
+          @Override
+          public String name() {
+            return "bert";
+          }
+
+          @Override
+          public LoadedModel load(Manifest manifest, Path directory, Device device) {
+            return inputs -> {
+              List<Long> shape = inputs.get(0).shape();
+              return List.of(
+                  ones("last_hidden_state", List.of(shape.get(0), shape.get(1), 4L)),
+                  ones("pooler_output", List.of(shape.get(0), 4L)));
+            };
+          }
+        };
+    List<TensorSpec> outputs = specs("last_hidden_state:FP32[-1,-1,4] pooler_output:FP32[-1,4]");
+
+    try (LocalExecutor own = new SteppedClocks().start(new ExecutorConfig(1, 1), bert)) {
+      assertThat(load(own, "bert", "embedding", TOKENS, outputs).name())
+          .isEqualTo("feature-extraction");
+    }
+  }
+
+  private static Tensor ones(String name, List<Long> shape) {
+    return TrialValues.fill(new TensorSpec(name, Datatype.FP32, shape), shape, () -> 1);
   }
 
   @Test
