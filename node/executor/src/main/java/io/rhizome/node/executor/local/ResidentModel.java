@@ -128,7 +128,7 @@ final class ResidentModel {
     return steps.run(inputs, new TaskOptions(wanted, 0), calls(stop));
   }
 
-  /** Returns what a trial asks for: the model's own outputs, or else the answer of its task. */
+  /** Returns what a trial asks for: all outputs, or for a model with a task its default ones. */
   List<String> outputsOfTrial() {
     return manifest().task() == null
         ? manifest().outputs().stream().map(TensorSpec::name).toList()

@@ -123,11 +123,14 @@ final class RuntimeTrials implements AutoCloseable {
     }
   }
 
-  /** Takes back all choices of a runtime, because a crash does not tell which model caused it. */
+  /** Blames the trial that ran. Without one, any model that had switched may be the cause. */
   void onEarlierCrash(SecondRuntime runtime) {
-    String reason = "%s crashed the node, which waits a week to try it again";
+    String reason = "%s may have crashed the node, and is tried again after a week";
+    Verdict crashed = new Verdict(Outcome.CRASHED, reason.formatted(runtime.name()));
     try {
-      verdicts.replaceChoices(new Verdict(Outcome.BEGUN, reason.formatted(runtime.name())));
+      if (!verdicts.replace(verdict -> verdict.outcome() == Outcome.BEGUN, crashed)) {
+        var _ = verdicts.replace(Verdict::choosesSecond, crashed);
+      }
     } catch (IOException e) {
       // On a full disk no model switches, because its mark cannot be written either.
       log.debug("the crash of a runtime is not stored", e);

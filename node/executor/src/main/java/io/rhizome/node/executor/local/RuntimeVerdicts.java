@@ -10,8 +10,10 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -28,8 +30,10 @@ record RuntimeVerdicts(Path directory, LongSupplier wallMillis) {
   private static final String SUFFIX = ".verdict";
 
   enum Outcome {
-    /** The process ended during the trial, or crashed later in the second runtime's code. */
+    /** The trial has begun. If a later start finds this, the process ended during the trial. */
     BEGUN,
+    /** The process crashed in the second runtime's code, and this model may have caused it. */
+    CRASHED,
     SLOWER,
     /** The second runtime fails, or gives other answers. */
     WRONG,
@@ -52,7 +56,7 @@ record RuntimeVerdicts(Path directory, LongSupplier wallMillis) {
     try {
       List<String> lines = Files.readAllLines(file);
       Outcome outcome = Outcome.valueOf(lines.get(0));
-      boolean expires = outcome == Outcome.BEGUN || outcome == Outcome.SLOWER;
+      boolean expires = Set.of(Outcome.BEGUN, Outcome.CRASHED, Outcome.SLOWER).contains(outcome);
       long age = Math.abs(wallMillis.getAsLong() - Long.parseLong(lines.get(1)));
       return expires && age > RETRY_MILLIS
           ? Optional.empty()
@@ -76,13 +80,14 @@ record RuntimeVerdicts(Path directory, LongSupplier wallMillis) {
     }
   }
 
-  /** Replaces each verdict that chooses the second runtime. */
-  void replaceChoices(Verdict verdict) throws IOException {
-    for (Path file : files()) {
-      if (read(file).filter(Verdict::choosesSecond).isPresent()) {
-        write(file, verdict);
-      }
+  /** Replaces the verdicts that pass a test, and returns whether there was one. */
+  boolean replace(Predicate<Verdict> test, Verdict verdict) throws IOException {
+    List<Path> matching =
+        files().stream().filter(file -> read(file).filter(test).isPresent()).toList();
+    for (Path file : matching) {
+      write(file, verdict);
     }
+    return !matching.isEmpty();
   }
 
   private void write(Path file, Verdict verdict) throws IOException {

@@ -373,7 +373,25 @@ class RuntimeTrialsTest {
 
     start().onEarlierCrash(List.of("SIGSEGV (0xb)", "C  [libsecond.so+0x1]"));
     assertThat(choiceOf(start(Map.of())))
-        .isEqualTo("reference fp32: second crashed the node, which waits a week to try it again");
+        .startsWith("reference fp32: second may have crashed the node");
+  }
+
+  @Test
+  void aCrashDuringATrialCostsOnlyTheModelOnTrialItsRuntime() throws Exception {
+    Map<String, String> onTrial = Map.of("precision", "fp32");
+    assertThat(choiceOf(start(Map.of()))).startsWith("second bf16");
+    CompletableFuture<Void> stuck = new CompletableFuture<>();
+    compiled = stuck;
+    var _ = start(onTrial);
+    Patience.await().until(() -> compilations.get() == 2);
+
+    start().onEarlierCrash(List.of("C  [libsecond.so+0x1]"));
+    String blamed = choiceOf(start(onTrial));
+    stuck.complete(null);
+    Patience.await().until(() -> executors.stream().noneMatch(LocalExecutor::hasRuntimeTrial));
+
+    assertThat(blamed).contains("may have crashed the node");
+    assertThat(choiceOf(start(Map.of()))).startsWith("second bf16");
   }
 
   @Test

@@ -26,6 +26,7 @@ class OpenVinoCrashTest {
     assertThat(
             List.of(
                 "SIGSEGV (0xb) at pc=0x00007f3a5c0de1b4, pid=7, tid=9",
+                "C  0x0000000000000000",
                 "C  [libonnxruntime.so+0x1]",
                 "V  [libjvm.so+0x1]"))
         .noneMatch(openVino::ownsFrame);
