@@ -119,7 +119,9 @@ public record RequestHead(String modelName, String modelVersion, String id) {
     long rows = 1;
     try {
       while (skipTo(in, ModelInferRequest.INPUTS_FIELD_NUMBER)) {
-        int outerLimit = NestedFields.enter(in);
+        // The start of a message may end within the elements, which follow the shape.
+        int length = in.readRawVarint32();
+        int outerLimit = in.pushLimit(Math.min(length, message.length - in.getTotalBytesRead()));
         if (skipTo(in, ModelInferRequest.InferInputTensor.SHAPE_FIELD_NUMBER)
             && in.readRawVarint32() > 0) {
           rows = Math.max(rows, in.readInt64());

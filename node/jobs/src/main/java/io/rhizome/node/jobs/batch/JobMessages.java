@@ -175,10 +175,11 @@ public final class JobMessages {
 
   /**
    * An item fails in a request of its own, so the stored error of each row of a table names row 0.
-   * Only a reader can give it the item's number, because another site numbers its part from 0.
+   * The number is set when results are read, because another site numbers its part from 0.
    */
   private static String errorOf(ItemResult failed, byte[] requestStart) {
-    return requestStart.length > 0 && RequestHead.countRows(requestStart) == 1
+    // A line of a batch counts as one row, but its errors number the texts of that line.
+    return requestStart.length > 0 && !BatchLine.isStartOf(requestStart) && RequestHead.countRows(requestStart) == 1
         ? FIRST_ROW.matcher(failed.error()).replaceFirst("$1 " + failed.item())
         : failed.error();
   }

@@ -54,6 +54,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -617,7 +618,10 @@ class JobServiceTest {
   void theErrorOfAnItemOfOneRowNamesTheItemsNumber(int rows, String stored, String shown)
       throws Exception {
     SubmitJobRequest.Builder item = item(0).toBuilder();
-    item.getItemBuilder().addInputsBuilder().setName("x").addShape(rows).addShape(20);
+    var input = item.getItemBuilder().addInputsBuilder();
+    input.setName("x").addShape(rows).addShape(2_000);
+    // The elements reach beyond the start of the request, which is all that is read.
+    input.getContentsBuilder().addAllFp32Contents(Collections.nCopies(rows * 2_000, 1f));
     BlockingClientCall<SubmitJobRequest, JobInfo> call = as(acme).submitJob();
     assertThat(call.write(SubmitJobRequest.newBuilder().setSpec(spec("a")).build())).isTrue();
     for (int i = 0; i < 3; i++) {
