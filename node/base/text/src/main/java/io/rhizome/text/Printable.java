@@ -46,6 +46,11 @@ public final class Printable {
     };
   }
 
+  /** Returns a word as a printed command must have it, so that a shell takes it as it is. */
+  public static String shellWord(String word) {
+    return word.matches("[\\w.:/-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+
   /** True if the character changes the direction in which its neighbours are shown. */
   private static boolean reorders(int point) {
     return point == 0x061c

@@ -52,7 +52,7 @@ class CliArchitectureTest {
           named("executor.image", "MediaFormat"),
           // Names, texts and errors.
           resideInAnyPackage("io.rhizome.node.base.text"),
-          named(".*", "ProblemKind|TaskOutputs|VersionKey"),
+          named(".*", "EngineAddress|ProblemKind|TaskOutputs|VersionKey"),
           assignableTo(Exception.class));
 
   /** The classes that find this machine's own node, for a command's default address and key. */

@@ -10,6 +10,7 @@ import io.rhizome.node.base.text.ModelNaming;
 import io.rhizome.node.engines.EngineWeights.Own;
 import io.rhizome.node.mesh.members.Weights;
 import io.rhizome.node.mesh.paths.PeerPaths;
+import io.rhizome.text.Printable;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -73,7 +74,7 @@ final class WeightsProblems {
   }
 
   private Problem problem(Own own, String fault) {
-    String place = "--engine %s --on %s".formatted(quoted(own.url()), nodeName());
+    String place = "--engine %s --on %s".formatted(Printable.shellWord(own.url()), nodeName());
     boolean embeds = weights.of(own.name()).vectors().isPresent() || onlyEmbeds(own);
     return ProblemKind.VERSION_CONFLICT.of(
         own.name(),
@@ -103,10 +104,6 @@ final class WeightsProblems {
 
   private String nodeName() {
     MembershipView members = membership.get();
-    return quoted(PeerPaths.nameOf(members, members.self()));
-  }
-
-  private static String quoted(String word) {
-    return word.matches("[\\w.:/-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    return Printable.shellWord(PeerPaths.nameOf(members, members.self()));
   }
 }

@@ -6,13 +6,17 @@ import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.EffectsQuestion;
 import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.engines.http.EngineAddress;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.text.Urls;
 import io.rhizome.v1.AttachedModel;
 import io.rhizome.v1.DetachEngineRequest;
 import io.rhizome.v1.PreviewActionRequest;
 import java.io.IOException;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -52,14 +56,19 @@ final class EngineRemoveCommand implements Callable<Integer> {
     }
   }
 
+  /** Returns the models that no other engine of the node has. */
   private List<String> modelsOf(NodeClient client) {
     try {
-      return client.listEngines().getEnginesList().stream()
-          .filter(engine -> (url + "/").startsWith(engine.getUrl() + "/"))
-          .flatMap(engine -> engine.getModelsList().stream())
-          .map(AttachedModel::getName)
-          .toList();
-    } catch (StatusRuntimeException e) {
+      EngineAddress address = EngineAddress.parse(url);
+      Set<String> going = new LinkedHashSet<>();
+      Set<String> staying = new HashSet<>();
+      for (var engine : client.listEngines().getEnginesList()) {
+        Set<String> names = EngineAddress.parse(engine.getUrl()).equals(address) ? going : staying;
+        engine.getModelsList().stream().map(AttachedModel::getName).forEach(names::add);
+      }
+      going.removeAll(staying);
+      return List.copyOf(going);
+    } catch (StatusRuntimeException | IllegalArgumentException e) {
       // The caller may lack a key to read. Any other fault shows in the detach itself.
       return List.of();
     }

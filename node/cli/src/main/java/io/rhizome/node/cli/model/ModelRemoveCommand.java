@@ -34,6 +34,11 @@ public final class ModelRemoveCommand extends ModelVersionsCommand {
                     held.getName().equals(model)
                         && !EngineResidency.isEngineManifest(held.getManifestId()));
       }
+      question.confirm(
+          "This deletes the files of %s%s from every node that is up, so no copy may be left."
+              .formatted(model, version == 0 ? "" : " version " + version),
+          "delete everywhere?",
+          spec.commandLine().getErr());
     }
     return super.call();
   }

@@ -34,15 +34,24 @@ public final class EffectsQuestion {
           Printable.escape(
               "to have it on %s, run: rhizome model load %s%s --on %1$s"
                   .formatted(
-                      preview.getKeeperName(),
-                      action.getModels(0),
+                      Printable.shellWord(preview.getKeeperName()),
+                      Printable.shellWord(action.getModels(0)),
                       action.getVersion() == 0 ? "" : " --version " + action.getVersion())));
     }
+    if (!warnings.isEmpty()) {
+      ask("%s on %s?".formatted(action.getAction(), node.name()), err);
+    }
+  }
+
+  /** Warns of a harm that follows from the command itself. Throws like the other method. */
+  public void confirm(String warning, String question, PrintWriter err) {
+    err.println("warning: " + Printable.escape(warning));
+    ask(question, err);
+  }
+
+  private void ask(String question, PrintWriter err) {
     err.flush();
-    if (!warnings.isEmpty()
-        && !yes
-        && Terminal.isAttached()
-        && !Terminal.confirms("%s on %s?".formatted(action.getAction(), node.name()))) {
+    if (!yes && Terminal.isAttached() && !Terminal.confirms(question)) {
       throw new ConfigException("nothing was changed; pass --yes to agree without a question");
     }
   }

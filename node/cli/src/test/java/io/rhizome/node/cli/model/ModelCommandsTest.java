@@ -161,6 +161,12 @@ class ModelCommandsTest {
     assertThat(node.removals).map(RemoveModelRequest::getPushedOnly).containsExactly(true, false);
   }
 
+  @Test
+  void removingAModelEverywhereWarnsThatNoCopyMayBeLeft() {
+    assertThat(proven("model", "rm", "digits", "--everywhere").err())
+        .contains("warning: This deletes the files of digits from every node");
+  }
+
   private CliRun proven(String... args) {
     List<String> all = new ArrayList<>(List.of(args));
     all.addAll(List.of("--operator-key", dir.resolve("operator.key").toString()));

@@ -86,14 +86,8 @@ record ActionEffects(NodeInfo node, List<NodeInfo> all, Function<String, List<St
 
   private ActionPreview ofLoss(Predicate<ModelHeld> goes, String remedyForStored) {
     List<String> warnings = new ArrayList<>(describeUnserved(goes, held -> false));
-    List<ModelHeld> only =
-        node.getModelsList().stream()
-            .filter(goes)
-            .filter(held ->
-                others()
-                    .flatMap(other -> other.getModelsList().stream())
-                    .noneMatch(copy -> isSame(copy, held)))
-            .toList();
+    List<ModelHeld> going = node.getModelsList().stream().filter(goes).toList();
+    List<ModelHeld> only = going.stream().filter(held -> keepersOf(held).isEmpty()).toList();
     if (!only.isEmpty()) {
       warnings.add(
           "No other node has the files of %s.%s"
@@ -101,7 +95,24 @@ record ActionEffects(NodeInfo node, List<NodeInfo> all, Function<String, List<St
                   Names.some(only.stream().map(ActionEffects::describe).toList(), MAX_NAMES),
                   only.stream().allMatch(ActionEffects::isOfEngine) ? "" : remedyForStored));
     }
+    List<String> onlyAway =
+        going.stream()
+            .filter(held -> !only.contains(held))
+            .filter(held -> keepersOf(held).stream().noneMatch(ModelStates::isUp))
+            .map(ActionEffects::describe)
+            .toList();
+    if (!onlyAway.isEmpty()) {
+      warnings.add(
+          "Only nodes that are away have other copies of %s."
+              .formatted(Names.some(onlyAway, MAX_NAMES)));
+    }
     return preview(warnings);
+  }
+
+  private List<NodeInfo> keepersOf(ModelHeld held) {
+    return others()
+        .filter(other -> other.getModelsList().stream().anyMatch(copy -> isSame(copy, held)))
+        .toList();
   }
 
   /** Describes the versions that no node serves once these copies of this node and others go. */

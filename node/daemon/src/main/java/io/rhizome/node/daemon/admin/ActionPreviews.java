@@ -39,13 +39,24 @@ public record ActionPreviews(
         switch (request.getAction()) {
           case "pause" -> effects.ofPause();
           case "detach" -> effects.ofDetach(request.getModelsList());
-          case "delete" -> effects.ofDelete(request.getModelsList(), request.getVersion());
+          case "delete" -> ofDelete(effects, request.getModelsList(), request.getVersion());
           case "remove" -> effects.ofRemoval();
           default ->
               throw invalid(
                   "action must be unload, delete, detach, pause or remove, not "
                       + Excerpt.of(request.getAction()));
         });
+  }
+
+  /** A deletion by an alias takes the versions that the alias lists. */
+  private ActionPreview ofDelete(ActionEffects effects, List<String> models, long version) {
+    ActionPreview.Builder all = effects.ofDelete(models, version).toBuilder();
+    models.stream()
+        .flatMap(model -> names.aliased(model, version).stream())
+        .filter(target -> !models.contains(target.model()))
+        .map(target -> effects.ofDelete(List.of(target.model()), target.version()))
+        .forEach(all::mergeFrom);
+    return all.build();
   }
 
   /** An alias may stand for several versions. */

@@ -44,8 +44,12 @@ final class ModelStates {
     return state == State.READY || state == State.IDLE;
   }
 
+  static boolean isUp(NodeInfo node) {
+    return node.getStatus().equals("ALIVE") || node.getStatus().equals("SUSPECT");
+  }
+
   private static State stateOf(NodeInfo node, ModelHeld held) {
-    if (!node.getStatus().equals("ALIVE") && !node.getStatus().equals("SUSPECT")) {
+    if (!isUp(node)) {
       return State.NODE_AWAY;
     }
     if (node.containsLabels("paused")) {

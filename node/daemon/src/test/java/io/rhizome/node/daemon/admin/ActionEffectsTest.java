@@ -68,6 +68,16 @@ final class ActionEffectsTest {
   }
 
   @Test
+  void aDeletionWarnsIfOnlyNodesThatAreAwayKeepTheFiles() {
+    NodeInfo node = holder("a", 1, "STORED").build();
+    List<NodeInfo> all = List.of(node, holder("b", 1, "STORED").setStatus("DEAD").build());
+    ActionEffects effects = new ActionEffects(node, all, model -> List.of());
+
+    assertThat(effects.ofDelete(List.of("solo"), 0).getWarningsList())
+        .containsExactly("Only nodes that are away have other copies of solo version 1.");
+  }
+
+  @Test
   void aRemovalNamesTheFilesThatOnlyTheNodeHas() {
     assertThat(beside(holder("b", 1, "STORED")).ofRemoval().getWarningsList())
         .containsExactly(LOST);
