@@ -34,6 +34,7 @@ import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.v1.AlertInfo;
+import io.rhizome.v1.ListAlertsResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -118,11 +119,11 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
             name ->
                 CompletableFuture.supplyAsync(
                     () -> probe.send(policy, name, runtime.wallMillis()), senders));
-    diagnosis.readAlertsFrom(this::listFiring);
+    diagnosis.readAlertsFrom(this::listSoon);
   }
 
-  /** Lists the firing alerts of the owners that answer soon, and over a link without a price. */
-  private CompletableFuture<List<Problem>> listFiring() {
+  /** Lists the alerts. An owner that is slow, or behind a link with a price, counts as missing. */
+  private CompletableFuture<ListAlertsResponse> listSoon() {
     ReportOwners owners = reports.owners();
     return AlertSurvey.list(
             policy,
@@ -132,15 +133,10 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
                         .node(owner)
                         .filter(node -> owners.isMetered(self.site(), node.site()))
                         .isPresent()
-                    ? CompletableFuture.completedFuture(AlertState.getDefaultInstance())
+                    ? CompletableFuture.failedFuture(new IOException("the link is metered"))
                     : runtime.orTimeout(
                         ask(owner, GetAlertStateRequest.getDefaultInstance()), FIRING_LIMIT),
-            runtime.wallMillis())
-        .thenApply(list ->
-            list.getAlertsList().stream()
-                .filter(AlertInfo::getFiring)
-                .map(alert -> Problem.fromMessage(alert.getProblem()))
-                .toList());
+            runtime.wallMillis());
   }
 
   /** Raises the alerts that select what a pipeline has seen. Thread-safe; does not block. */

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Observation;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.text.Names;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.mesh.cluster.DuplicateKeyDetector;
@@ -19,6 +20,8 @@ import io.rhizome.node.observability.reports.MeshReports;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.sites.SitesFeature;
 import io.rhizome.store.state.StateDirectory;
+import io.rhizome.v1.AlertInfo;
+import io.rhizome.v1.ListAlertsResponse;
 import io.rhizome.v1.ListProblemsRequest;
 import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.NodeInventory;
@@ -34,6 +37,7 @@ import java.util.function.Supplier;
 
 /** Tells operators what is wrong in the mesh, and checks disk, policy and the presence of sites. */
 public final class DiagnosisFeature implements Feature {
+  private static final int MAX_NAMED_OWNERS = 5;
 
   private final long startedNanos;
   private final ProblemTimer timer = new ProblemTimer();
@@ -51,8 +55,7 @@ public final class DiagnosisFeature implements Feature {
   private final MeshLimits limits = new MeshLimits();
   private final ProblemService service = new ProblemService(this::listMesh);
 
-  private volatile Supplier<CompletableFuture<List<Problem>>> firingAlerts =
-      () -> CompletableFuture.completedFuture(List.of());
+  private volatile Supplier<CompletableFuture<ListAlertsResponse>> alerts = DiagnosisFeature::noAlerts;
 
   public DiagnosisFeature(
       ThisNode self,
@@ -83,9 +86,13 @@ public final class DiagnosisFeature implements Feature {
     reports.contribute(this::addToReport);
   }
 
-  /** Sets the source of the firing alerts, which are built on this feature. */
-  public void readAlertsFrom(Supplier<CompletableFuture<List<Problem>>> firing) {
-    firingAlerts = firing;
+  /** Sets the source of the alerts, which are built on this feature. */
+  public void readAlertsFrom(Supplier<CompletableFuture<ListAlertsResponse>> source) {
+    alerts = source;
+  }
+
+  private static CompletableFuture<ListAlertsResponse> noAlerts() {
+    return CompletableFuture.completedFuture(ListAlertsResponse.getDefaultInstance());
   }
 
   private SitePresence presence() {
@@ -127,12 +134,16 @@ public final class DiagnosisFeature implements Feature {
   }
 
   private CompletableFuture<ListProblemsResponse> listMesh(ListProblemsRequest request) {
-    CompletableFuture<List<Problem>> firing =
-        request.getWithAlerts() ? firingAlerts.get() : CompletableFuture.completedFuture(List.of());
-    return reported.newest(request.getSite()).thenCombineAsync(firing, this::listWith, blocking);
+    CompletableFuture<ListAlertsResponse> open = request.getWithAlerts() ? alerts.get() : noAlerts();
+    return reported.newest(request.getSite()).thenCombineAsync(open, this::listWith, blocking);
   }
 
-  private ListProblemsResponse listWith(ReportAnswer answer, List<Problem> firing) {
+  private ListProblemsResponse listWith(ReportAnswer answer, ListAlertsResponse open) {
+    List<Problem> firing =
+        open.getAlertsList().stream()
+            .filter(AlertInfo::getFiring)
+            .map(alert -> Problem.fromMessage(alert.getProblem()))
+            .toList();
     ListProblemsResponse.Builder list = ListProblemsResponse.newBuilder();
     AlertProblems.merge(presence().blameRelays(inMesh(answer), sites.lostRelays()), firing)
         .forEach(problem -> list.addProblems(problem.toMessage()));
@@ -140,6 +151,11 @@ public final class DiagnosisFeature implements Feature {
         .map(DiagnosisFeature::describe)
         .distinct()
         .forEach(list::addMissing);
+    if (open.getMissingCount() > 0) {
+      list.addMissing(
+          "the alerts of %s: no quick answer, or a metered link; run `rhizome alert ls`"
+              .formatted(Names.some(open.getMissingList(), MAX_NAMED_OWNERS)));
+    }
     return list.build();
   }
 
