@@ -827,6 +827,20 @@ test("removing the only zone gives the sinks their results back", async () => {
   assert.equal(forced.postDataJSON().force, true);
 });
 
+test("a chat that outgrows the browser's room says so, and keeps its saved revision", async () => {
+  await open(proxy.url);
+  const outcome = await page.evaluate(async () => {
+    const main = document.querySelector("script[type=module]").src;
+    const { saveChat, savedChats } = await import(new URL("try/saved-chats.js", main).href);
+    const short = saveChat({ id: "long", model: "wordy", messages: [{ role: "user", content: "first" }] });
+    const long = saveChat({ ...short, messages: [{ role: "user", content: "x".repeat(2_000_000) }] });
+    const kept = savedChats("wordy").map(({ messages }) => messages[0].content);
+    saveChat({ ...long, messages: [] });
+    return [short.isUnsaved, long.isUnsaved, kept, savedChats("wordy").length];
+  });
+  assert.deepEqual(outcome, [false, true, ["first"], 0]);
+});
+
 test("lists the earlier findings of a pipeline, and reads the frame of one", async () => {
   showDoor({ findings: [] });
   const findings = [{ label: "cat", score: 0.5 }];

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The views of signing in, by an operator's link or with an API key, and the Keys view.
 import { bearer, read, send } from "../api/client.js";
-import { chattedModels, forgetChats } from "../try/saved-chats.js";
+import { forgetChats } from "../try/saved-chats.js";
 import { ConfirmButton } from "../ui/dialog.js";
 import { dateTime } from "../ui/format.js";
 import { Heading } from "../ui/page.js";
@@ -79,12 +79,12 @@ export function SignInCard() {
                 <h2 class="status good">Signed in until ${dateTime(operator.expiresMillis)}</h2>
                 <${ConfirmButton}
                   text="Sign out"
-                  question=${() => chattedModels().length > 0 && "Sign out, and delete the saved chats?"}
+                  question=${() => "Sign out, and delete the saved chats and the drafts of all tabs?"}
                   detail="Only this browser has them."
                   onConfirm=${leave.run}
                 />
               </div>
-              <p class="muted">This browser can manage the mesh and chat. Signing out also deletes its saved chats.</p>
+              <p class="muted">This browser can manage the mesh and chat. Signing out deletes its chats and drafts.</p>
             `
           : html`
               <h2>Sign in</h2>

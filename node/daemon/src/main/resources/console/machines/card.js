@@ -71,12 +71,14 @@ export function MachineCard({ node, mesh }) {
     node.info.models.filter(({ name }) => mesh.summaries.get(name)?.state === "paused").map(shownName),
   );
   const togglePause = () => action.run("pause", { paused: !paused, free_memory: !paused });
+  const isElsewhere = (url, name) =>
+    engines.data.some((other) => other.url !== url && other.models.some((model) => model.name === name));
   const detach = ({ url, models }) => html`
     <${ActionButton}
       text="Detach"
       quiet
       node=${node}
-      preview=${{ action: "detach", models: models.map(({ name }) => name).join() }}
+      preview=${{ action: "detach", models: models.flatMap(({ name }) => (isElsewhere(url, name) ? [] : name)).join() }}
       question="Detach ${url} from ${node.name}?"
       busy=${action.busy}
       onConfirm=${() => action.run("detach", { url })}

@@ -61,8 +61,10 @@ const isImplied = ({ field, name, points }) =>
 
 export function ShapeEditor({ pipeline, shapes, counts, draft, onDraft }) {
   const { operator } = useKeys();
-  const [plan, setPlan] = useState();
-  const planning = useAction(async (shape) => setPlan(await planShape(pipeline, shape)));
+  const [planned, setPlanned] = useState();
+  const planning = useAction(async (shape) => {
+    setPlanned({ plan: await planShape(pipeline, shape), isOfDraft: Boolean(shape.points) });
+  });
   const row = (shape) => html`
     <p class="row spread">
       <strong>${SHAPES[shape.field].noun} ${shape.name}</strong>
@@ -100,9 +102,13 @@ export function ShapeEditor({ pipeline, shapes, counts, draft, onDraft }) {
     <${OperatorHint} task="draw zones" />
     <${Problem} error=${planning.error} />
     ${
-      plan &&
+      planned &&
       html`
-        <${ChangeDialog} draft=${{ plan }} onApplied=${() => onDraft(null)} onClose=${() => setPlan(null)} />
+        <${ChangeDialog}
+          draft=${{ plan: planned.plan }}
+          onApplied=${() => planned.isOfDraft && onDraft(null)}
+          onClose=${() => setPlanned(null)}
+        />
       `
     }
   `;

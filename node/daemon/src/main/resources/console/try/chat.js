@@ -6,7 +6,7 @@ import { ConfirmButton } from "../ui/dialog.js";
 import { useDraft } from "../ui/drafts.js";
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { useAction } from "../ui/requests.js";
-import { Choice, Field, Form, Problem } from "../ui/widgets.js";
+import { Choice, Field, Form, Notices, Problem } from "../ui/widgets.js";
 import { Message } from "./message.js";
 import { currentSession, saveChat, savedChats } from "./saved-chats.js";
 import { describeAnswerer, isFallback, Trace, traced } from "./trace.js";
@@ -14,6 +14,7 @@ import { describeAnswerer, isFallback, Trace, traced } from "./trace.js";
 const MAX_EARLIER_MESSAGES = 100;
 const TITLE_CHARACTERS = 40;
 const SAVE_MILLIS = 1000;
+const NOT_SAVED = "The browser has no room to save the end of this chat. Copy it before you leave the page.";
 const BROKE_OFF = "The answer broke off, so it is incomplete.";
 
 /** The log follows a growing answer only while the reader is this close to its end. */
@@ -63,7 +64,7 @@ export function Chat({ model, mesh }) {
         setDraft("");
         setCurrent(newChat(model));
       } else if (!running.current) {
-        setCurrent((shown) => chats.find(({ id }) => id === shown.id) ?? shown);
+        setCurrent((shown) => (!shown.isUnsaved && chats.find(({ id }) => id === shown.id)) || shown);
       }
     }
     addEventListener("storage", follow);
@@ -167,6 +168,7 @@ export function Chat({ model, mesh }) {
         `
       }
       <${Log} key=${current.id} messages=${current.messages} busy=${turn.busy} />
+      <${Notices} texts=${current.isUnsaved ? [NOT_SAVED] : []} />
       <${Problem} error=${turn.error} />
       <${Form} class="controls" onSubmit=${turn.run}>
         <${Field} label="Message">

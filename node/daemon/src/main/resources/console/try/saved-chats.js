@@ -29,27 +29,31 @@ export const chattedModels = () => readAll().map(({ model }) => model);
 
 export const currentSession = () => localStorage.getItem(SESSION_KEY);
 
+/** Returns false, and changes nothing, if the first chat does not fit or the storage is full or forbidden. */
 function writeAll(chats) {
-  const kept = chats.filter((chat) => JSON.stringify(chat).length < MAX_CHARACTERS).slice(0, MAX_CHATS);
+  const kept = chats.slice(0, MAX_CHATS);
+  if (JSON.stringify(kept.slice(0, 1)).length > MAX_CHARACTERS) return false;
   while (JSON.stringify(kept).length > MAX_CHARACTERS) kept.pop();
   try {
     localStorage.setItem(STORAGE_KEY, JSON.stringify(kept));
+    return true;
   } catch {
-    // The storage is full or forbidden. The chat goes on, unsaved.
+    return false;
   }
 }
 
 /**
  * Saves a chat, and returns it with its new revision. If another tab has changed it meanwhile, both stay: this one gets
- * a new id. A chat without messages is deleted. The oldest chats make room.
+ * a new id. A chat without messages is deleted. The oldest chats make room. A chat that does not fit is returned as
+ * `isUnsaved`, and its earlier revision stays.
  */
 export function saveChat(chat) {
   const all = readAll();
   const stored = all.find(({ id }) => id === chat.id);
   const id = stored && stored.revision !== chat.revision ? randomHex(8) : chat.id;
-  const saved = { ...chat, id, revision: randomHex(8) };
-  writeAll([saved, ...all.filter((each) => each.id !== id)].filter(({ messages }) => messages.length > 0));
-  return saved;
+  const saved = { ...chat, id, revision: randomHex(8), isUnsaved: false };
+  const chats = [saved, ...all.filter((each) => each.id !== id)].filter(({ messages }) => messages.length > 0);
+  return writeAll(chats) ? saved : { ...chat, isUnsaved: true };
 }
 
 export function forgetChats() {

@@ -26,10 +26,11 @@ export function TryView({ mesh, parameters }) {
   // A model that has gone stays in the list for the sake of its chats.
   const all = [...new Set([...served.keys(), ...chattedModels(), parameters.model])].filter(Boolean);
   const model = parameters.model ?? all[0];
+  const isSettled = Boolean(names.data ?? names.error);
   // The first model goes into the URL, so that a change of the list does not replace it.
   useLayoutEffect(() => {
-    if (names.data && model && !parameters.model) location.replace(link("try", { model }));
-  }, [Boolean(names.data), model, parameters.model]);
+    if (isSettled && model && !parameters.model) location.replace(link("try", { model }));
+  }, [isSettled, model, parameters.model]);
   function show() {
     if (!model)
       return html`

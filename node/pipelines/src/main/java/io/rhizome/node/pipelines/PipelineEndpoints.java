@@ -62,7 +62,7 @@ public record PipelineEndpoints(
       throw Status.NOT_FOUND
           .withDescription(
               number == 0
-                  ? "the pipeline has no image yet; wait for its next one"
+                  ? "the pipeline has had no image since its node started; wait for one, unless its file has ended"
                   : "frame %d is no longer kept; choose a later one".formatted(number))
           .asRuntimeException();
     }

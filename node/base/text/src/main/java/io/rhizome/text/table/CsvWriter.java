@@ -27,7 +27,7 @@ public final class CsvWriter {
   /** Spreadsheets split at semicolons and tabs too, depending on their settings. */
   private static final int NEEDS_QUOTES = 8;
 
-  /** The kinds of ASCII. Looking them up needs no branch, which a table's digits would mislead. */
+  /** The kinds of ASCII. A lookup avoids branches that the processor would mispredict. */
   private static final int[] KINDS = IntStream.range(0, 128).map(CsvWriter::kindOf).toArray();
 
   private CsvWriter() {}
