@@ -49,7 +49,8 @@ public final class OpenVino implements SecondRuntime, GpuSource {
   private static final long STREAM_BYTES = 32 << 20;
 
   /** Kernels are generated at run time, so their frames have an address and no library. */
-  private static final Pattern OWN_FRAME = Pattern.compile("C +(0x(?!0+$)|\\[libopenvino|\\[libtbb).*");
+  private static final Pattern OWN_FRAME =
+      Pattern.compile("C +(0x(?!0+$)|\\[libopenvino|\\[libtbb).*");
 
   private final Path libraries;
   private final int cores;

@@ -179,7 +179,9 @@ public final class JobMessages {
    */
   private static String errorOf(ItemResult failed, byte[] requestStart) {
     // A line of a batch counts as one row, but its errors number the texts of that line.
-    return requestStart.length > 0 && !BatchLine.isStartOf(requestStart) && RequestHead.countRows(requestStart) == 1
+    return requestStart.length > 0
+            && !BatchLine.isStartOf(requestStart)
+            && RequestHead.countRows(requestStart) == 1
         ? FIRST_ROW.matcher(failed.error()).replaceFirst("$1 " + failed.item())
         : failed.error();
   }

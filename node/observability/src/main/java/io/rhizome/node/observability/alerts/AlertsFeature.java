@@ -33,7 +33,6 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.store.state.StateDirectory;
-import io.rhizome.v1.AlertInfo;
 import io.rhizome.v1.ListAlertsResponse;
 import java.io.IOException;
 import java.time.Duration;
@@ -126,17 +125,17 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
   private CompletableFuture<ListAlertsResponse> listSoon() {
     ReportOwners owners = reports.owners();
     return AlertSurvey.list(
-            policy,
-            owners,
-            owner ->
-                owners
-                        .node(owner)
-                        .filter(node -> owners.isMetered(self.site(), node.site()))
-                        .isPresent()
-                    ? CompletableFuture.failedFuture(new IOException("the link is metered"))
-                    : runtime.orTimeout(
-                        ask(owner, GetAlertStateRequest.getDefaultInstance()), FIRING_LIMIT),
-            runtime.wallMillis());
+        policy,
+        owners,
+        owner ->
+            owners
+                    .node(owner)
+                    .filter(node -> owners.isMetered(self.site(), node.site()))
+                    .isPresent()
+                ? CompletableFuture.failedFuture(new IOException("the link is metered"))
+                : runtime.orTimeout(
+                    ask(owner, GetAlertStateRequest.getDefaultInstance()), FIRING_LIMIT),
+        runtime.wallMillis());
   }
 
   /** Raises the alerts that select what a pipeline has seen. Thread-safe; does not block. */

@@ -5,9 +5,9 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Observation;
 import io.rhizome.node.base.problem.Problem;
-import io.rhizome.node.base.text.Names;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.text.Names;
 import io.rhizome.node.mesh.cluster.DuplicateKeyDetector;
 import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.cluster.ThisNode;
@@ -55,7 +55,8 @@ public final class DiagnosisFeature implements Feature {
   private final MeshLimits limits = new MeshLimits();
   private final ProblemService service = new ProblemService(this::listMesh);
 
-  private volatile Supplier<CompletableFuture<ListAlertsResponse>> alerts = DiagnosisFeature::noAlerts;
+  private volatile Supplier<CompletableFuture<ListAlertsResponse>> alerts =
+      DiagnosisFeature::noAlerts;
 
   public DiagnosisFeature(
       ThisNode self,
@@ -134,7 +135,8 @@ public final class DiagnosisFeature implements Feature {
   }
 
   private CompletableFuture<ListProblemsResponse> listMesh(ListProblemsRequest request) {
-    CompletableFuture<ListAlertsResponse> open = request.getWithAlerts() ? alerts.get() : noAlerts();
+    CompletableFuture<ListAlertsResponse> open =
+        request.getWithAlerts() ? alerts.get() : noAlerts();
     return reported.newest(request.getSite()).thenCombineAsync(open, this::listWith, blocking);
   }
 
