@@ -38,10 +38,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -128,13 +130,17 @@ final class ApiServerTest {
             .withInterceptors(MetadataUtils.newCaptureMetadataInterceptor(headers, trailers));
 
     var _ = health.check(HealthCheckRequest.getDefaultInstance());
-    String answered = headers.get().get(RequestIds.KEY);
+    String answered = idIn(headers);
     assertThat(answered).startsWith("req_");
-    assertThat(trailers.get().containsKey(RequestIds.KEY)).isFalse();
+    assertThat(idIn(trailers)).isNull();
 
     HealthCheckRequest unknown = HealthCheckRequest.newBuilder().setService("unknown").build();
     assertThatThrownBy(() -> health.check(unknown)).hasMessageContaining("NOT_FOUND");
-    assertThat(trailers.get().get(RequestIds.KEY)).startsWith("req_").isNotEqualTo(answered);
+    assertThat(idIn(trailers)).startsWith("req_").isNotEqualTo(answered);
+  }
+
+  private static @Nullable String idIn(AtomicReference<Metadata> captured) {
+    return Objects.requireNonNull(captured.get()).get(RequestIds.KEY);
   }
 
   private void assertLimit(MethodDescriptor<?, ?> method, int maxBytes, Status.Code ofHandler)
