@@ -4,13 +4,16 @@ package io.rhizome.node.mesh.recall;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.text.Names;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.mesh.members.KnownMember;
 import io.rhizome.node.mesh.members.Weights;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -46,18 +49,46 @@ public final class AbsenceProblems {
             .filter(KnownMember::present)
             .map(KnownMember::site)
             .collect(Collectors.toSet());
+    Set<String> unloaded = onlyStored(members);
     return Stream.concat(
             absent.stream()
                 .sorted(Comparator.comparing(node -> !presentSites.contains(node.site())))
                 .limit(MAX_OF_A_KIND)
-                .map(AbsenceProblems::absentNode),
+                .map(node -> absentNode(node, unloaded)),
             lostHolders(members, absent).entrySet().stream()
                 .limit(MAX_OF_A_KIND)
                 .map(model -> downModel(model.getKey(), model.getValue(), absent)))
         .toList();
   }
 
-  private static Problem absentNode(KnownMember node) {
+  /** Finds the models of which present nodes have files, but serve no version. */
+  private static Set<String> onlyStored(List<KnownMember> members) {
+    Map<Boolean, Set<String>> byServed =
+        members.stream()
+            .filter(KnownMember::present)
+            .flatMap(node -> node.models().stream())
+            .filter(held -> !EngineResidency.isEngineModel(held))
+            .collect(
+                Collectors.partitioningBy(
+                    held -> held.state().isServed(),
+                    Collectors.mapping(Residency::model, Collectors.toSet())));
+    Set<String> stored = new HashSet<>(byServed.getOrDefault(false, Set.of()));
+    stored.removeAll(byServed.getOrDefault(true, Set.of()));
+    return stored;
+  }
+
+  private static Problem absentNode(KnownMember node, Set<String> unloaded) {
+    List<String> missed =
+        node.models().stream()
+            .filter(held -> held.state().isServed() && unloaded.contains(held.model()))
+            .map(Residency::model)
+            .distinct()
+            .toList();
+    String loss =
+        missed.isEmpty()
+            ? ""
+            : "; other nodes only store %s, so requests may fail until one loads it"
+                .formatted(Names.some(missed, MAX_NAMED_HOLDERS));
     String where = node.site().isEmpty() ? "" : " at site " + node.site();
     String when =
         node.lastSeenMillis() == 0
@@ -67,7 +98,7 @@ public final class AbsenceProblems {
     return ProblemKind.NODE_ABSENT.of(
         node.name(),
         node.site(),
-        "node " + node.name() + where + " is away" + when,
+        "node " + node.name() + where + " is away" + when + loss,
         "start it, or remove it for good with `rhizome node retire " + node.name() + "`");
   }
 

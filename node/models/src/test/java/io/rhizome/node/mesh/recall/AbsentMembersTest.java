@@ -265,6 +265,20 @@ class AbsentMembersTest {
         .containsExactly("node-absent");
   }
 
+  @Test
+  void anAbsentNodeNamesTheModelsThatOthersOnlyStore() {
+    Observer observer = witnessTheLossOfTheShip();
+
+    observer.hear(
+        1, Status.ALIVE, 1, new Residency("logbook", 3, "ab".repeat(32), Residency.State.STORED));
+    assertThat(AbsenceProblems.of(observer.members.all()).getFirst().text())
+        .contains("other nodes only store logbook, so requests may fail");
+
+    observer.hear(1, Status.ALIVE, 1, LOGBOOK);
+    assertThat(AbsenceProblems.of(observer.members.all()).getFirst().text())
+        .doesNotContain("logbook");
+  }
+
   private static KnownMember withoutSite(KnownMember node) {
     SortedMap<String, String> labels = new TreeMap<>(node.labels());
     labels.remove("site");
