@@ -256,6 +256,7 @@ test("a pause says which models it takes off the mesh, and all views then agree"
   await follow("Why");
   await chooseModel("talk");
   await sees(/would fall back to tiny-1b, on node-3.*node-2.*excluded\s*paused/, region("Routing decision"));
+  assert.doesNotMatch(await region("Routing decision").innerText(), /cold: /);
   await follow("Try it");
   await chooseModel("talk");
   await say("Who answers?");

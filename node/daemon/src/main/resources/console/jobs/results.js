@@ -32,6 +32,9 @@ const COLUMNS = [
 /** An item of an OpenAI batch has its error in an object, or in the engine's response. */
 const reasonOf = ({ error, response }) => error?.message ?? error ?? response?.body?.error?.message ?? "unknown";
 
+/** A reason names the item's own row, which would give each item a group of its own. */
+const groupOf = (item) => String(reasonOf(item)).replace(/(?<=^|: )(row|text|image) \d+\b/, "$1 N");
+
 export function ResultsButton({ job }) {
   const show = (close) => html`
     <${ResultsDialog} job=${job} onClose=${close} />
@@ -46,7 +49,7 @@ function ResultsDialog({ job, onClose }) {
   useEffect(() => {
     if (job.failed > 0) failures.run();
   }, []);
-  const rows = [...Map.groupBy(failures.data ?? [], reasonOf)].map(([id, items]) => ({ id, items }));
+  const rows = [...Map.groupBy(failures.data ?? [], groupOf)].map(([id, items]) => ({ id, items }));
   const tenant = job.tenant && ` To see them, enter a client's key of the tenant ${job.tenant} under Keys.`;
   return html`
     <${Dialog} title="Results of ${job.id}" closeText="Close" onClose=${onClose}>

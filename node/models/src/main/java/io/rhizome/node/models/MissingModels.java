@@ -107,7 +107,22 @@ public final class MissingModels {
    * it, or the versions that exist. Only for callers who asked by the model's own name.
    */
   public String advice(String model, long version) {
-    return advice(membership.get().models(), model, version);
+    MembershipView view = membership.get();
+    // A paused node advertises its models as stored.
+    String paused =
+        list(
+            view.members().values().stream()
+                .filter(member -> member.status().usable())
+                .filter(member -> member.state().labels().containsKey("paused"))
+                .filter(member ->
+                    member.state().models().stream()
+                        .anyMatch(held -> matches(held, model, version)))
+                .map(member ->
+                    member.state().labels().getOrDefault("name", member.id().shortName())));
+    String advice = advice(view.models(), model, version);
+    return paused.isEmpty() || advice.isEmpty()
+        ? advice
+        : "; a paused node has it (%s), so run `rhizome node resume` there".formatted(paused);
   }
 
   static String advice(Stream<Residency> all, String model, long version) {

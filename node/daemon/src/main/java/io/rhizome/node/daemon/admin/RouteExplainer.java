@@ -165,10 +165,15 @@ public final class RouteExplainer {
     return response.build();
   }
 
-  /** A paused node advertises its models as stored, so the router does not see it. */
+  /** A paused node advertises its models as stored, so the router omits it or calls it cold. */
   private void addPausedHolders(Request request, ExplainResponse.Builder response) {
     for (Member member : membership.get().members().values()) {
       if (member.status().usable() && member.state().labels().containsKey("paused")) {
+        var others =
+            response.getHoldersList().stream()
+                .filter(holder -> !holder.getNodeId().equals(member.id().toString()))
+                .toList();
+        response.clearHolders().addAllHolders(others);
         member.state().models().stream()
             .filter(held -> held.model().equals(request.model()))
             .filter(held -> request.version() == 0 || held.version() == request.version())

@@ -86,7 +86,10 @@ final class PlacementOverviewBuilder {
                     .setPinned(replica.pinned())
                     .setFailure(replica.failure())
                     .setNotCounted(
-                        rule.map(placed -> placed.obstacleToCount(node.labels(), node.place()))
+                        rule.map(placed ->
+                                node.report().draining()
+                                    ? Obstacle.DRAINING
+                                    : placed.obstacleToCount(node.labels(), node.place()))
                             .map(Obstacle::text)
                             .orElse(""))
                     .setStandby(
