@@ -146,9 +146,7 @@ nav:
       - design/hops.md
       - design/routing.md
       - design/swarm.md
-      - design/placement.md
       - design/names.md
-      - design/reports.md
       - design/policy.md
       - design/exactness.md
       - design/threat-model.md
