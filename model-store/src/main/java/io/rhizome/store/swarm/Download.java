@@ -80,6 +80,9 @@ public final class Download {
   /** True if a peer has left that may return with the missing chunks. */
   private boolean awaitsReturn;
 
+  /** How far beyond the first missing chunk this node may ask; 0 for any distance. */
+  private int maxLeadChunks;
+
   private boolean requestsWait;
   private long nextNumber;
   private long wakeNanos;
@@ -159,6 +162,15 @@ public final class Download {
     return new Holdings((BitSet) present.clone(), fetching, progress);
   }
 
+  /**
+   * Suits the download to a driver that passes the bytes on in order, and keeps none. Requests stay
+   * within so many chunks from the first missing one. A stream cannot begin anew, so the download
+   * also waits for holders that are away at its start.
+   */
+  public void streamInOrder(int maxLeadChunks) {
+    this.maxLeadChunks = maxLeadChunks;
+  }
+
   /** Sets whether inference requests are queued on this node. */
   public void requestsWait(boolean wait) {
     requestsWait = wait;
@@ -168,6 +180,7 @@ public final class Download {
    * Sets the usable holders, nearest first, their relays, and the other usable nodes of this site.
    */
   public List<DownloadStep> onPeers(long nowNanos, Collection<SwarmPeer> members) {
+    awaitsReturn |= maxLeadChunks > 0 && members.isEmpty();
     for (Neighbour gone : peers.list(nowNanos, members)) {
       if (gone.peer.holder() || gone.state == State.FETCHING) {
         lastFailure = gone.id().shortName() + " left";
@@ -433,6 +446,9 @@ public final class Download {
   private boolean beginTurn(long nowNanos, Neighbour peer) {
     BitSet wanted = (BitSet) peer.have.clone();
     wanted.and(missing);
+    if (maxLeadChunks > 0) {
+      wanted = wanted.get(0, missing.nextSetBit(0) + maxLeadChunks);
+    }
     for (ChunkAssembly assembly : begun.values()) {
       if (!assembly.canPass()) {
         wanted.clear(assembly.chunk);

@@ -12,6 +12,7 @@ import io.rhizome.it.bench.household.HouseholdBench;
 import io.rhizome.it.bench.idle.IdleBench;
 import io.rhizome.it.bench.jobs.JobsBench;
 import io.rhizome.it.bench.policy.PolicyBench;
+import io.rhizome.it.bench.reach.ReachBench;
 import io.rhizome.it.bench.research.ResearchBench;
 import io.rhizome.it.bench.resources.CpuTicks;
 import io.rhizome.it.bench.routing.RoutingBench;
@@ -101,6 +102,7 @@ public final class Bench {
         new FleetBench(scale),
         new UpkeepBench(scale),
         new HouseholdBench(scale),
+        new ReachBench(scale),
         new ImportBench(scale.quick()),
         new SoakBench(scale),
         new StormBench(scale, seeds));

@@ -11,9 +11,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** A process of the Ollama that {@code .ci/install-engines} installed, with a home of its own. */
-final class RealOllama implements AutoCloseable {
-  static final String MODEL = "smol:135m";
-  static final String MISSING = "it needs RHIZOME_REAL_ENGINES from .ci/install-engines";
+public final class RealOllama implements AutoCloseable {
+  public static final String MODEL = "smol:135m";
+  public static final String MISSING = "it needs RHIZOME_REAL_ENGINES from .ci/install-engines";
 
   private static final Path INSTALLED =
       Path.of(System.getenv().getOrDefault("RHIZOME_REAL_ENGINES", "")).toAbsolutePath();
@@ -27,7 +27,8 @@ final class RealOllama implements AutoCloseable {
    * @param withModel whether it has {@link #MODEL}
    * @param within wraps its command, such as into a network namespace
    */
-  RealOllama(int port, boolean withModel, UnaryOperator<List<String>> within) throws IOException {
+  public RealOllama(int port, boolean withModel, UnaryOperator<List<String>> within)
+      throws IOException {
     Path models = home.resolve("models");
     if (withModel) {
       Path all = INSTALLED.resolve("models");
@@ -61,12 +62,12 @@ final class RealOllama implements AutoCloseable {
     process = builder.start();
   }
 
-  static boolean isInstalled() {
+  public static boolean isInstalled() {
     return Files.exists(weights());
   }
 
   /** The file with nearly all bytes of {@link #MODEL}. */
-  static Path weights() {
+  public static Path weights() {
     return INSTALLED.resolve("smol-q8.gguf");
   }
 

@@ -21,6 +21,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Copies one model into this machine's Ollama. Ollama pulls it under a temporary name, and a {@link
@@ -28,6 +30,8 @@ import java.util.function.Consumer;
  * Blocks; one copy runs at a time.
  */
 final class ModelCopy {
+  private static final Logger log = LoggerFactory.getLogger(ModelCopy.class);
+
   /** Smaller layers are uploaded, because Ollama's pull takes a second for each layer. */
   private static final int MAX_UPLOAD_BYTES = 1 << 20;
 
@@ -47,6 +51,9 @@ final class ModelCopy {
   private static final long REPORT_SECONDS = 10;
 
   private static final int MAX_PULLS = 3;
+
+  /** Allows for the copy from all holders, and then for two holders that send wrong bytes. */
+  private static final int MAX_WRONG_COPIES = 4;
 
   private final OllamaApi api;
   private final OllamaManifest manifest;
@@ -82,12 +89,61 @@ final class ModelCopy {
         && OllamaApi.isBefore(CHECKS_MLX_SINCE, OllamaApi.await(api.version()))) {
       throw lacksMlx();
     }
+    String temporaryName = fetchVerified();
+    try {
+      last.run(temporaryName);
+    } finally {
+      deleteTemporaryNames();
+    }
+  }
+
+  /** Fetches the model until its digests are right, and returns its temporary name. */
+  private String fetchVerified() throws ModelException, InterruptedException {
+    // Ollama deletes only the first wrong layer of a pull, and later trusts the ones after it.
+    boolean hasUnverifiedLayers = false;
+    int wrongCopies = 0;
+    while (true) {
+      int pulledLayers = 0;
+      try {
+        pulledLayers = uploadSmallLayers();
+        String temporaryName = pullLargeLayers();
+        if (!hasUnverifiedLayers) {
+          return temporaryName;
+        }
+        deleteTemporaryNames();
+        hasUnverifiedLayers = false;
+      } catch (ModelException e) {
+        if (!isWrongDigest(e) || ++wrongCopies == MAX_WRONG_COPIES || !reader.distrustSenders()) {
+          throw e;
+        }
+        log.warn("a holder sent wrong bytes, so one sends at a time: {}", e.getMessage());
+        hasUnverifiedLayers |= pulledLayers > 1 && !manifest.hasTensors();
+      }
+    }
+  }
+
+  /** Ollama has only these words for it. A peer's words come with other codes. */
+  private static boolean isWrongDigest(ModelException failure) {
+    return failure.code() == ModelException.Code.LOCAL_FAULT
+        && String.valueOf(failure.getMessage()).contains("digest mismatch");
+  }
+
+  /** Returns the number of layers that Ollama still lacks. */
+  private int uploadSmallLayers() throws ModelException, InterruptedException {
+    int missing = 0;
     for (Layer layer : manifest.layers()) {
       if (OllamaApi.await(api.hasLayer(layer.digest())) || uploadIfSmall(layer)) {
         progress.set(layer.digest(), layer.bytes(), layer.bytes());
+      } else {
+        missing++;
       }
     }
     report();
+    return missing;
+  }
+
+  /** Returns the temporary name of the model. */
+  private String pullLargeLayers() throws ModelException, InterruptedException {
     for (int pulls = 1; ; pulls++) {
       try (LoopbackRegistry registry = new LoopbackRegistry(manifest, loops)) {
         AttachedOllama.Answer answer = pull(registry);
@@ -98,12 +154,7 @@ final class ModelCopy {
           throw lacksMlx();
         }
         OllamaApi.await(OllamaApi.requireOk(answer));
-        try {
-          last.run(registry.modelName());
-        } finally {
-          deleteTemporaryNames();
-        }
-        return;
+        return registry.modelName();
       }
     }
   }
@@ -260,7 +311,7 @@ final class ModelCopy {
             done,
             total,
             reader.receivedBytes(),
-            done < total ? 1 : 0,
+            done < total ? reader.holdersAsked() : 0,
             manifest.id(),
             EngineResidency.VERSION));
   }

@@ -30,6 +30,8 @@ public final class OllamaFeature implements Feature, ClientRoutes {
   private final Executor blocking;
   private final OllamaExports exports;
   private final OllamaPeers peers;
+  private final SharedTransfers transfers;
+  private final PeerCopies copies;
   private final Arrivals arrivals;
   private final OllamaModels models;
   private final OllamaPlacement placement;
@@ -51,7 +53,7 @@ public final class OllamaFeature implements Feature, ClientRoutes {
     this.shutdown = shutdown;
     this.blocking = blocking;
     LocalOllamas ollamas = new LocalOllamas(engines::ollamas, runtime);
-    SharedTransfers transfers = stored.sharedTransfers();
+    transfers = stored.sharedTransfers();
     exports = new OllamaExports(ollamas, transfers);
     peers =
         new OllamaPeers(
@@ -59,7 +61,7 @@ public final class OllamaFeature implements Feature, ClientRoutes {
             channels.calls(Lane.BULK),
             model -> relay -> routing.checkRelay(model, relay));
     arrivals = shutdown.add(new Arrivals(runtime, stored::trackLoad));
-    PeerCopies copies = new PeerCopies(membership, peers, transfers, loops);
+    copies = new PeerCopies(membership, peers, transfers, loops);
     models = new OllamaModels(ollamas, membership, transfers.peers(), copies, arrivals);
     placement =
         new OllamaPlacement(
@@ -96,7 +98,15 @@ public final class OllamaFeature implements Feature, ClientRoutes {
   @Override
   public List<PeerService> peerServices() {
     return List.of(
-        PeerService.of(new OllamaPeerService(exports, models, placement::accepts, enrolled))
+        PeerService.of(
+                new OllamaPeerService(
+                    exports,
+                    models,
+                    placement::accepts,
+                    enrolled,
+                    copies,
+                    transfers.requestsWait(),
+                    runtime::nanos))
             .blockingOn(blocking));
   }
 

@@ -6,6 +6,8 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.mesh.v1.AcceptsOllamaModelRequest;
 import io.rhizome.mesh.v1.AcceptsOllamaModelResponse;
+import io.rhizome.mesh.v1.GetOllamaCopyRequest;
+import io.rhizome.mesh.v1.GetOllamaCopyResponse;
 import io.rhizome.mesh.v1.GetOllamaManifestRequest;
 import io.rhizome.mesh.v1.GetOllamaManifestResponse;
 import io.rhizome.mesh.v1.OllamaPeerServiceGrpc;
@@ -18,6 +20,8 @@ import io.rhizome.node.mesh.transport.CallingPeer;
 import io.rhizome.node.models.support.ModelException;
 import io.rhizome.node.models.support.ModelResponses;
 import java.nio.ByteBuffer;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /** {@code rhizome.mesh.v1.OllamaPeerService}. Blocks on disk. */
@@ -26,16 +30,25 @@ final class OllamaPeerService extends OllamaPeerServiceGrpc.OllamaPeerServiceImp
   private final OllamaModels models;
   private final EnrolledMembers enrolled;
   private final Predicate<String> accepts;
+  private final PeerCopies copies;
+  private final BooleanSupplier requestsWait;
+  private final LongSupplier nanoClock;
 
   OllamaPeerService(
       OllamaExports exports,
       OllamaModels models,
       Predicate<String> accepts,
-      EnrolledMembers enrolled) {
+      EnrolledMembers enrolled,
+      PeerCopies copies,
+      BooleanSupplier requestsWait,
+      LongSupplier nanoClock) {
     this.enrolled = enrolled;
     this.exports = exports;
     this.models = models;
     this.accepts = accepts;
+    this.copies = copies;
+    this.requestsWait = requestsWait;
+    this.nanoClock = nanoClock;
   }
 
   @Override
@@ -67,6 +80,8 @@ final class OllamaPeerService extends OllamaPeerServiceGrpc.OllamaPeerServiceImp
                   request.getLength());
           return ReadOllamaLayerResponse.newBuilder()
               .setData(UnsafeByteOperations.unsafeWrap(data))
+              .setClockNanos(nanoClock.getAsLong())
+              .setRequestsWait(requestsWait.getAsBoolean())
               .build();
         });
   }
@@ -89,6 +104,14 @@ final class OllamaPeerService extends OllamaPeerServiceGrpc.OllamaPeerServiceImp
             AcceptsOllamaModelResponse.newBuilder()
                 .setAccepts(accepts.test(request.getModel()))
                 .build());
+  }
+
+  @Override
+  public void getOllamaCopy(
+      GetOllamaCopyRequest request, StreamObserver<GetOllamaCopyResponse> observer) {
+    answer(
+        observer,
+        () -> GetOllamaCopyResponse.newBuilder().setStage(copies.stage(request.getId())).build());
   }
 
   private interface Reading<M> {

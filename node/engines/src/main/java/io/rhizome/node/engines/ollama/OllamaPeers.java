@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines.ollama;
 
-import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.AcceptsOllamaModelRequest;
 import io.rhizome.mesh.v1.AcceptsOllamaModelResponse;
+import io.rhizome.mesh.v1.GetOllamaCopyRequest;
+import io.rhizome.mesh.v1.GetOllamaCopyResponse;
+import io.rhizome.mesh.v1.GetOllamaCopyResponse.Stage;
 import io.rhizome.mesh.v1.GetOllamaManifestRequest;
 import io.rhizome.mesh.v1.GetOllamaManifestResponse;
 import io.rhizome.mesh.v1.OllamaPeerServiceGrpc;
@@ -17,6 +19,7 @@ import io.rhizome.node.mesh.transport.MeshChannels;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.mesh.transport.RelayRule;
 import io.rhizome.node.models.support.ModelException;
+import io.rhizome.store.Digest;
 import io.rhizome.text.Printable;
 import java.time.Duration;
 import java.util.Objects;
@@ -35,6 +38,9 @@ record OllamaPeers(PeerCalls control, PeerCalls bulk, Function<String, RelayRule
 
   private static final Duration RANGE_PATIENCE = Duration.ofSeconds(15);
 
+  /** Each copy waits for this answer, which comes from its own site. */
+  private static final Duration STAGE_PATIENCE = Duration.ofSeconds(2);
+
   CompletableFuture<GetOllamaManifestResponse> manifest(Holder holder) {
     return PeerCalls.convert(
         bulk.call(
@@ -46,7 +52,8 @@ record OllamaPeers(PeerCalls control, PeerCalls bulk, Function<String, RelayRule
         failure -> classify(holder, failure));
   }
 
-  CompletableFuture<ByteString> range(Holder holder, String digest, long offset, int length) {
+  CompletableFuture<ReadOllamaLayerResponse> range(
+      Holder holder, String digest, long offset, int length) {
     return PeerCalls.convert(
         bulk.call(
             holder.id(),
@@ -58,7 +65,7 @@ record OllamaPeers(PeerCalls control, PeerCalls bulk, Function<String, RelayRule
                 .setLength(length)
                 .build(),
             forFiles(holder, RANGE_PATIENCE)),
-        ReadOllamaLayerResponse::getData,
+        response -> response,
         failure -> classify(holder, failure));
   }
 
@@ -82,6 +89,18 @@ record OllamaPeers(PeerCalls control, PeerCalls bulk, Function<String, RelayRule
             PeerCalls.within(RANGE_PATIENCE))
         .thenApply(AcceptsOllamaModelResponse::getAccepts)
         .exceptionally(failure -> false);
+  }
+
+  /** Asks whether a peer is copying a model. A peer that does not answer is not. */
+  CompletableFuture<Stage> copyStage(NodeId peer, Digest id) {
+    return control
+        .call(
+            peer,
+            OllamaPeerServiceGrpc.getGetOllamaCopyMethod(),
+            GetOllamaCopyRequest.newBuilder().setId(id.toString()).build(),
+            PeerCalls.within(STAGE_PATIENCE))
+        .thenApply(GetOllamaCopyResponse::getStage)
+        .exceptionally(failure -> Stage.NONE);
   }
 
   private CallOptions forFiles(Holder holder, Duration patience) {

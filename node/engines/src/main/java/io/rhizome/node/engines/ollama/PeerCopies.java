@@ -1,27 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines.ollama;
 
-import com.google.protobuf.ByteString;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.GetOllamaCopyResponse.Stage;
 import io.rhizome.mesh.v1.GetOllamaManifestResponse;
+import io.rhizome.mesh.v1.ReadOllamaLayerResponse;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.executor.devices.HostSystem;
 import io.rhizome.node.mesh.members.Weights;
 import io.rhizome.node.models.download.SharedTransfers;
 import io.rhizome.node.models.support.LoadProgress;
 import io.rhizome.node.models.support.ModelException;
+import io.rhizome.store.swarm.SwarmPeer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Chooses the holders from which a model is copied, and runs one copy at a time. Thread-safe. */
 final class PeerCopies {
@@ -30,6 +37,11 @@ final class PeerCopies {
   /** The most holders that are asked for a manifest. */
   private static final int MAX_ASKED = 4;
 
+  /** The most nodes of the site that are asked whether they copy the same model. */
+  private static final int MAX_MATES = 32;
+
+  private static final long SITE_POLL_MILLIS = 500;
+
   private final Supplier<MembershipView> membership;
   private final OllamaPeers peers;
   private final SharedTransfers transfers;
@@ -37,6 +49,9 @@ final class PeerCopies {
 
   /** Ollama joins two pulls of one layer, and both fail if the first one's registry closes. */
   private final ReentrantLock turn = new ReentrantLock(true);
+
+  /** The stage of the copy that has the turn, by its model's ID. */
+  private volatile Map<String, Stage> running = Map.of();
 
   /** A model that a peer is ready to send. */
   record Source(String model, OllamaName name, OllamaManifest manifest) {}
@@ -131,10 +146,53 @@ final class PeerCopies {
       throws ModelException, InterruptedException {
     turn.lockInterruptibly();
     try {
-      LayerReader reader = new LayerReader(new ReaderPorts(source), transfers.cap());
+      String id = source.manifest().id().toString();
+      ReaderPorts ports = new ReaderPorts(source);
+      running = Map.of(id, Stage.WAITING);
+      awaitSite(source.manifest(), ports);
+      running = Map.of(id, Stage.FETCHING);
+      NodeId self = transfers.peers().self();
+      LayerReader reader =
+          new LayerReader(
+              ports,
+              self,
+              transfers.peers().siteOf(self),
+              transfers.cap(),
+              loops.runtime().newRandom());
       new ModelCopy(target, source.manifest(), reader, loops, progress).run(last);
     } finally {
+      running = Map.of();
       turn.unlock();
+    }
+  }
+
+  /** Returns what this node does with the model that has an ID. Does not block. */
+  Stage stage(String id) {
+    return running.getOrDefault(id, Stage.NONE);
+  }
+
+  /** Waits until a node of this site has the model, or this node should fetch it from outside. */
+  private void awaitSite(OllamaManifest manifest, ReaderPorts ports)
+      throws ModelException, InterruptedException {
+    SiteTurn site = new SiteTurn(transfers.peers().self(), manifest.totalBytes(), ports.nanos());
+    while (true) {
+      List<NodeId> mates = transfers.peers().siteMates();
+      if (ports.holders().stream().map(Holder::id).anyMatch(mates::contains)) {
+        return;
+      }
+      Map<NodeId, CompletableFuture<Stage>> calls = new TreeMap<>();
+      mates.stream()
+          .sorted()
+          .limit(MAX_MATES)
+          .forEach(mate -> calls.put(mate, peers.copyStage(mate, manifest.id())));
+      Map<NodeId, Stage> stages = new TreeMap<>();
+      for (var call : calls.entrySet()) {
+        stages.put(call.getKey(), OllamaApi.await(call.getValue()));
+      }
+      if (!site.waits(ports.nanos(), stages)) {
+        return;
+      }
+      TimeUnit.MILLISECONDS.sleep(SITE_POLL_MILLIS);
     }
   }
 
@@ -154,11 +212,26 @@ final class PeerCopies {
     }
 
     @Override
-    public CompletableFuture<ByteString> range(
+    public SwarmPeer describe(Holder holder) {
+      return transfers
+          .peers()
+          .describeHolder(holder.member(), holder.model(), source.manifest().totalBytes());
+    }
+
+    @Override
+    public CompletableFuture<ReadOllamaLayerResponse> range(
         Holder holder, String digest, long offset, int length) {
-      CompletableFuture<ByteString> call = peers.range(holder, digest, offset, length);
-      var _ = call.thenAccept(data -> transfers.counters().addFetched(data.size()));
-      return call;
+      return peers.range(holder, digest, offset, length);
+    }
+
+    @Override
+    public void countFetched(int bytes) {
+      transfers.counters().addFetched(bytes);
+    }
+
+    @Override
+    public boolean requestsWait() {
+      return transfers.requestsWait().getAsBoolean();
     }
 
     @Override
@@ -167,8 +240,8 @@ final class PeerCopies {
     }
 
     @Override
-    public void pause(long nanos) throws InterruptedException {
-      TimeUnit.NANOSECONDS.sleep(nanos);
+    public <T> @Nullable T poll(BlockingQueue<T> queue, long nanos) throws InterruptedException {
+      return queue.poll(nanos, TimeUnit.NANOSECONDS);
     }
   }
 }

@@ -5,8 +5,9 @@
  * io.rhizome.node.engines.ollama.OllamaModels}.
  *
  * <p>A copy: {@code OllamaModels} -> {@code Arrivals} -> {@code ModelCopy}, which lets Ollama pull
- * from a {@code LoopbackRegistry} -> {@code LayerReader} -> {@code OllamaPeers} -> the holder's
- * {@code OllamaPeerService} -> {@code OllamaExports} -> {@code OllamaDirectory}.
+ * from a {@code LoopbackRegistry} -> {@code LayerReader}, which drives the swarm's {@code Download}
+ * -> {@code OllamaPeers} -> each holder's {@code OllamaPeerService} -> {@code OllamaExports} ->
+ * {@code OllamaDirectory}.
  *
  * <p>The receiving Ollama writes, verifies and resumes its own files. So its node needs no access
  * to them, and keeps no second copy.

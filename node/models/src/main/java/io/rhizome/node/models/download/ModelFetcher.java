@@ -88,7 +88,7 @@ public final class ModelFetcher implements AutoCloseable {
 
   /** The limits and counters that other transfers share with this fetcher. */
   public SharedTransfers shared() {
-    return new SharedTransfers(peers, cap, transfers);
+    return new SharedTransfers(peers, cap, transfers, ports.requestsWait());
   }
 
   /** The versions of a model that usable peers advertise; counter 0 stands for any. */

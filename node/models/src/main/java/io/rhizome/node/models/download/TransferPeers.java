@@ -143,14 +143,27 @@ public final class TransferPeers {
       String here, Member peer, SignedManifest manifest, Manifest.File file) {
     boolean holder = advertises(peer, manifest.id());
     return holder || rules.denialReason(peer, manifest.manifest().name()).isEmpty()
-        ? Optional.of(
-            new SwarmPeer(
-                peer.id(),
-                site(peer),
-                price(here, peer, file.bytes()),
-                holder,
-                relays.apply(peer.id(), manifest.manifest().name())))
+        ? Optional.of(describe(here, peer, manifest.manifest().name(), file.bytes(), holder))
         : Optional.empty();
+  }
+
+  /** Describes a peer that has a model of so many bytes in an engine. */
+  public SwarmPeer describeHolder(Member peer, String model, long bytes) {
+    return describe(siteOf(self()), peer, model, bytes, true);
+  }
+
+  private SwarmPeer describe(String here, Member peer, String model, long bytes, boolean holder) {
+    return new SwarmPeer(
+        peer.id(), site(peer), price(here, peer, bytes), holder, relays.apply(peer.id(), model));
+  }
+
+  /** The other usable nodes of this site. */
+  public List<NodeId> siteMates() {
+    String here = siteOf(self());
+    return usable().stream()
+        .filter(peer -> !here.isEmpty() && site(peer).equals(here))
+        .map(Member::id)
+        .toList();
   }
 
   /**

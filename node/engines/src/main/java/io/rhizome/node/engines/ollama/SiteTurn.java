@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.engines.ollama;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.GetOllamaCopyResponse.Stage;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides how long a copy waits for another node of its site that copies the same model.
+ *
+ * <p>A node cannot pass on a layer before its Ollama has the whole model. So one node fetches the
+ * model from outside, and the others then get it from that node. A node that fetches already goes
+ * first, and otherwise the one with the lowest ID. Not thread-safe.
+ */
+final class SiteTurn {
+  /** The time in which gossip tells of a copy that has just ended. */
+  static final long GOSSIP_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** A node may only claim to fetch. It gets the time that 8 Mbit/s need, up to a limit. */
+  private static final long NANOS_PER_BYTE = 1_000;
+
+  private static final long MAX_WAIT_NANOS = TimeUnit.HOURS.toNanos(1);
+
+  private final NodeId self;
+  private final long limitAt;
+  private long waitUntil;
+
+  SiteTurn(NodeId self, long modelBytes, long nowNanos) {
+    this.self = self;
+    limitAt =
+        nowNanos
+            + GOSSIP_NANOS
+            + Math.min(modelBytes, MAX_WAIT_NANOS / NANOS_PER_BYTE) * NANOS_PER_BYTE;
+    waitUntil = nowNanos;
+  }
+
+  /** Returns whether to go on waiting, given what the site's other nodes do with the model. */
+  boolean waits(long nowNanos, Map<NodeId, Stage> others) {
+    if (others.entrySet().stream().anyMatch(other -> goesFirst(other.getKey(), other.getValue()))) {
+      waitUntil = nowNanos + GOSSIP_NANOS;
+    }
+    return nowNanos - waitUntil < 0 && nowNanos - limitAt < 0;
+  }
+
+  private boolean goesFirst(NodeId other, Stage stage) {
+    return stage == Stage.FETCHING || (stage == Stage.WAITING && other.compareTo(self) < 0);
+  }
+}
