@@ -3,6 +3,7 @@ package io.rhizome.it.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
 import java.io.IOException;
@@ -17,14 +18,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
@@ -39,7 +38,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class OllamaSwarmIT {
-  private static final Duration LIMIT = Duration.ofMinutes(3);
+  private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final String MODEL = "smol:135m";
 
   private final HttpClient http =
@@ -117,7 +116,7 @@ final class OllamaSwarmIT {
     await(() ->
         mesh.tryToOperate(3, "model", "ls")
             .out()
-            .matches("(?s).*" + MODEL + " +- +node-[12], ?node-[12] .*"));
+            .matches("(?s).*" + MODEL + " +- +node-1 node-2 .*"));
   }
 
   private CompletableFuture<HttpResponse<String>> pull() {
@@ -141,9 +140,10 @@ final class OllamaSwarmIT {
   }
 
   private Path weights(int node) throws IOException {
-    try (Stream<Path> blobs = Files.list(ollamas.get(node - 1).models().resolve("blobs"))) {
-      return blobs.max(Comparator.comparingLong(blob -> blob.toFile().length())).orElseThrow();
-    }
+    Path manifest =
+        ollamas.getFirst().models().resolve("manifests/registry.ollama.ai/library/smol/135m");
+    String digest = new ObjectMapper().readTree(manifest.toFile()).at("/layers/0/digest").asText();
+    return ollamas.get(node - 1).models().resolve("blobs").resolve(digest.replace(':', '-'));
   }
 
   private long transferredBytes(int node, String direction)

@@ -107,7 +107,7 @@ final class SourcesRow implements MeshRow<SourcesRow.Sites> {
   /** Waits until both receivers see their Ollama, and the model on exactly the first nodes. */
   private static void awaitHolders(WanMesh mesh, int holders) {
     String row =
-        "(?s).*%s +- +(node-[1-%d],? ?){%d} .*".formatted(RealOllama.MODEL, holders, holders);
+        "(?s).*%s +- +(node-[1-%d] ){%d} *-.*".formatted(RealOllama.MODEL, holders, holders);
     for (int node : List.of(4, 5)) {
       ThreeSites.require(
           holders + " holders",
