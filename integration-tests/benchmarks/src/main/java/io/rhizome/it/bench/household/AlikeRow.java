@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.PortPlan;
+import io.rhizome.it.engine.RealOllama;
 import io.rhizome.it.household.Household;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,6 +3,7 @@ package io.rhizome.it.bench.household;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Checkout;
+import io.rhizome.it.engine.RealOllama;
 import io.rhizome.it.household.Household;
 import io.rhizome.it.wan.WanHost;
 import io.rhizome.it.wan.WanLink;

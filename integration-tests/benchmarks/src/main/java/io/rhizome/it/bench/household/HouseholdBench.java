@@ -6,6 +6,7 @@ import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.Findings;
 import io.rhizome.it.bench.RowBenchmark;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.it.engine.RealOllama;
 import io.rhizome.it.wan.WanBed;
 import java.io.IOException;
 import java.util.List;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.it.bench.household;
+package io.rhizome.it.engine;
 
 import io.rhizome.it.Directories;
 import java.io.IOException;
