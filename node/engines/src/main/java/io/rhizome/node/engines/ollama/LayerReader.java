@@ -82,6 +82,9 @@ final class LayerReader {
   /** The holders that have sent bytes since the last wrong layer. */
   private final SequencedSet<NodeId> senders = new LinkedHashSet<>();
 
+  /** The order in which single holders are tried. That of their round trips may change. */
+  private final Map<NodeId, Integer> ranks = new HashMap<>();
+
   private boolean oneHolderAtATime;
   private long receivedBytes;
   private volatile int holdersAsked;
@@ -144,12 +147,12 @@ final class LayerReader {
 
   /**
    * Handles a layer with a wrong digest. Any of its senders may be at fault, so from now on one
-   * holder sends at a time. It is excluded if the result is wrong again.
+   * holder sends at a time. A holder is excluded if it alone has sent a wrong result.
    *
    * @return false if no holder is left
    */
   boolean distrustSenders() {
-    if (senders.size() == 1 || (oneHolderAtATime && !senders.isEmpty())) {
+    if (senders.size() == 1) {
       excluded.add(senders.getFirst());
     }
     senders.clear();
@@ -250,7 +253,8 @@ final class LayerReader {
         // A download uses only the cheapest holder that works, so rising prices select one.
         peers.add(
             oneHolderAtATime
-                ? new SwarmPeer(holder.id(), "", peers.size(), true)
+                ? new SwarmPeer(
+                    holder.id(), "", ranks.computeIfAbsent(holder.id(), _ -> ranks.size()), true)
                 : ports.describe(holder));
       }
       return peers;

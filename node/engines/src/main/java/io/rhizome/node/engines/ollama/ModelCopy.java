@@ -12,9 +12,11 @@ import io.rhizome.node.engines.probe.ArrivingCopies;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.models.support.LoadProgress;
 import io.rhizome.node.models.support.ModelException;
+import io.rhizome.store.Digest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -60,6 +62,7 @@ final class ModelCopy {
   private final LayerReader reader;
   private final EventLoops loops;
   private final Consumer<LoadProgress> listener;
+  private final Set<Digest> unverified;
   private final PullProgress progress = new PullProgress();
 
   /** Completes when the progress includes what Ollama has kept of an interrupted copy. */
@@ -70,16 +73,24 @@ final class ModelCopy {
     void run(String temporaryName) throws ModelException, InterruptedException;
   }
 
+  /**
+   * Prepares a copy.
+   *
+   * @param unverified the models of which Ollama may have wrong layers; outlives the copy. Ollama
+   *     deletes only the first wrong layer of a pull, and later trusts the ones after it.
+   */
   ModelCopy(
       OllamaApi api,
       OllamaManifest manifest,
       LayerReader reader,
       EventLoops loops,
+      Set<Digest> unverified,
       Consumer<LoadProgress> listener) {
     this.api = api;
     this.manifest = manifest;
     this.reader = reader;
     this.loops = loops;
+    this.unverified = unverified;
     this.listener = listener;
   }
 
@@ -99,25 +110,25 @@ final class ModelCopy {
 
   /** Fetches the model until its digests are right, and returns its temporary name. */
   private String fetchVerified() throws ModelException, InterruptedException {
-    // Ollama deletes only the first wrong layer of a pull, and later trusts the ones after it.
-    boolean hasUnverifiedLayers = false;
     int wrongCopies = 0;
     while (true) {
       int pulledLayers = 0;
       try {
         pulledLayers = uploadSmallLayers();
         String temporaryName = pullLargeLayers();
-        if (!hasUnverifiedLayers) {
+        if (!unverified.contains(manifest.id())) {
           return temporaryName;
         }
         deleteTemporaryNames();
-        hasUnverifiedLayers = false;
+        unverified.remove(manifest.id());
       } catch (ModelException e) {
+        if (isWrongDigest(e) && pulledLayers > 1 && !manifest.hasTensors()) {
+          unverified.add(manifest.id());
+        }
         if (!isWrongDigest(e) || ++wrongCopies == MAX_WRONG_COPIES || !reader.distrustSenders()) {
           throw e;
         }
         log.warn("a holder sent wrong bytes, so one sends at a time: {}", e.getMessage());
-        hasUnverifiedLayers |= pulledLayers > 1 && !manifest.hasTensors();
       }
     }
   }

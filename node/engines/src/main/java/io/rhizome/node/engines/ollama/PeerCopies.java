@@ -9,20 +9,25 @@ import io.rhizome.mesh.v1.GetOllamaManifestResponse;
 import io.rhizome.mesh.v1.ReadOllamaLayerResponse;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.executor.devices.HostSystem;
+import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.mesh.members.Weights;
 import io.rhizome.node.models.download.SharedTransfers;
 import io.rhizome.node.models.support.LoadProgress;
 import io.rhizome.node.models.support.ModelException;
+import io.rhizome.store.Digest;
 import io.rhizome.store.swarm.SwarmPeer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -50,8 +55,11 @@ final class PeerCopies {
   /** Ollama joins two pulls of one layer, and both fail if the first one's registry closes. */
   private final ReentrantLock turn = new ReentrantLock(true);
 
-  /** The stage of the copy that has the turn, by its model's ID. */
-  private volatile Map<String, Stage> running = Map.of();
+  /** The stages of the copies. The callers bound their number. */
+  private final Map<ReaderPorts, Stage> running = new ConcurrentHashMap<>();
+
+  /** Guarded by the turn. A wrong copy of a large model adds one digest, so it stays small. */
+  private final Set<Digest> unverified = new HashSet<>();
 
   /** A model that a peer is ready to send. */
   record Source(String model, OllamaName name, OllamaManifest manifest) {}
@@ -144,13 +152,11 @@ final class PeerCopies {
   void copy(
       Source source, OllamaApi target, Consumer<LoadProgress> progress, ModelCopy.LastStep last)
       throws ModelException, InterruptedException {
-    turn.lockInterruptibly();
+    ReaderPorts ports = new ReaderPorts(source);
     try {
-      String id = source.manifest().id().toString();
-      ReaderPorts ports = new ReaderPorts(source);
-      running = Map.of(id, Stage.WAITING);
-      awaitSite(source.manifest(), ports);
-      running = Map.of(id, Stage.FETCHING);
+      running.put(ports, Stage.WAITING);
+      awaitSite(source.manifest(), ports, progress);
+      running.put(ports, Stage.FETCHING);
       NodeId self = transfers.peers().self();
       LayerReader reader =
           new LayerReader(
@@ -159,20 +165,29 @@ final class PeerCopies {
               transfers.peers().siteOf(self),
               transfers.cap(),
               loops.runtime().newRandom());
-      new ModelCopy(target, source.manifest(), reader, loops, progress).run(last);
+      turn.lockInterruptibly();
+      try {
+        new ModelCopy(target, source.manifest(), reader, loops, unverified, progress).run(last);
+      } finally {
+        turn.unlock();
+      }
     } finally {
-      running = Map.of();
-      turn.unlock();
+      running.remove(ports);
     }
   }
 
   /** Returns what this node does with the model that has an ID. Does not block. */
   Stage stage(String id) {
-    return running.getOrDefault(id, Stage.NONE);
+    return running.entrySet().stream()
+        .filter(copy -> copy.getKey().source.manifest().id().toString().equals(id))
+        .map(Map.Entry::getValue)
+        .reduce((one, other) -> one == Stage.FETCHING ? one : other)
+        .orElse(Stage.NONE);
   }
 
   /** Waits until a node of this site has the model, or this node should fetch it from outside. */
-  private void awaitSite(OllamaManifest manifest, ReaderPorts ports)
+  private void awaitSite(
+      OllamaManifest manifest, ReaderPorts ports, Consumer<LoadProgress> progress)
       throws ModelException, InterruptedException {
     SiteTurn site = new SiteTurn(transfers.peers().self(), manifest.totalBytes(), ports.nanos());
     while (true) {
@@ -192,6 +207,15 @@ final class PeerCopies {
       if (!site.waits(ports.nanos(), stages)) {
         return;
       }
+      progress.accept(
+          new LoadProgress(
+              LoadProgress.Stage.FETCHING,
+              0,
+              manifest.totalBytes(),
+              0,
+              0,
+              manifest.id(),
+              EngineResidency.VERSION));
       TimeUnit.MILLISECONDS.sleep(SITE_POLL_MILLIS);
     }
   }

@@ -17,6 +17,7 @@ import io.rhizome.store.swarm.SwarmPeer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -240,6 +241,26 @@ class LayerReaderTest implements LayerReader.Ports {
       assertThat(senders()).containsExactly(next);
     }
     assertThat(reader.distrustSenders()).isFalse();
+  }
+
+  @Test
+  void staysWithOneHolderIfAnotherBecomesNearer() throws Exception {
+    read(80 * RANGE);
+    assertThat(reader.distrustSenders()).isTrue();
+    due.add(new Due(nowNanos + SECOND / 2, () -> Collections.reverse(holders)));
+    read(0);
+    assertThat(senders()).containsExactly("a");
+  }
+
+  @Test
+  void blamesNoHolderThatHasSharedAWrongLayer() throws Exception {
+    assertThat(reader.distrustSenders()).isTrue();
+    failsFrom.put("a", 9 * RANGE);
+    read(0);
+    assertThat(reader.distrustSenders()).isTrue();
+    failsFrom.clear();
+    read(0);
+    assertThat(senders()).containsExactly("a");
   }
 
   @Test
