@@ -26,6 +26,7 @@ import io.rhizome.node.mesh.members.Sightings;
 import io.rhizome.node.mesh.members.SightingsFile;
 import io.rhizome.node.mesh.members.Weights;
 import io.rhizome.node.models.AbsentHolders;
+import io.rhizome.node.models.MissingModels;
 import io.rhizome.node.policy.enrollment.Enrollments;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
@@ -266,17 +267,38 @@ class AbsentMembersTest {
   }
 
   @Test
-  void anAbsentNodeNamesTheModelsThatOthersOnlyStore() {
+  void aModelIsDownIfPresentNodesOnlyStoreIt() {
     Observer observer = witnessTheLossOfTheShip();
 
     observer.hear(
         1, Status.ALIVE, 1, new Residency("logbook", 3, "ab".repeat(32), Residency.State.STORED));
-    assertThat(AbsenceProblems.of(observer.members.all()).getFirst().text())
-        .contains("other nodes only store logbook, so requests may fail");
+    assertThat(AbsenceProblems.of(observer.members.all()).getLast().text())
+        .startsWith("model logbook is down: only absent nodes served it (node-ship)")
+        .endsWith("`rhizome model load logbook`");
 
     observer.hear(1, Status.ALIVE, 1, LOGBOOK);
-    assertThat(AbsenceProblems.of(observer.members.all()).getFirst().text())
-        .doesNotContain("logbook");
+    assertThat(AbsenceProblems.of(observer.members.all()))
+        .extracting(Problem::kind)
+        .containsExactly("node-absent");
+  }
+
+  @Test
+  void theAdviceForTheModelOfAPausedNodeIsToResumeIt() {
+    Observer observer = new Observer(0);
+    Endpoint address = new Endpoint("node-b", 7700);
+    NodeState paused =
+        new NodeState(
+            address,
+            address,
+            new TreeMap<>(Map.of("name", "node-b", "paused", "true")),
+            List.of(new Residency("logbook", 3, "ab".repeat(32), Residency.State.STORED)));
+    NodeId id = nodes.get(1).id();
+    observer.gossip.put(id, new Member(id, Status.ALIVE, 1, paused, -1));
+    MissingModels missing =
+        new MissingModels(observer::view, new AbsentHolders(observer.sightings), FarMembers.none());
+
+    assertThat(missing.advice("logbook", 0))
+        .isEqualTo("; a paused node has it (node-b), so run `rhizome node resume` there");
   }
 
   private static KnownMember withoutSite(KnownMember node) {
