@@ -45,7 +45,7 @@ final class ErrorMessage {
       details.add(
           message.startsWith(start) && message.endsWith(")")
               ? message.substring(start.length(), message.length() - 1)
-              : names.apply(attempt.node()) + " " + failure.kind() + ": " + message);
+              : names.apply(attempt.node()) + " " + describe(failure.kind()) + ": " + message);
       listed.add(attempt.node());
     }
     for (Considered candidate : considered) {
@@ -60,5 +60,10 @@ final class ErrorMessage {
       text.append(shown < details.size() ? "; and " + (details.size() - shown) + " more)" : ")");
     }
     return text.toString();
+  }
+
+  /** A broken attempt reaches the user of a chat, in the middle of an answer. */
+  private static String describe(Failure.Kind kind) {
+    return kind == Failure.Kind.BROKEN ? "stopped answering" : kind.name();
   }
 }

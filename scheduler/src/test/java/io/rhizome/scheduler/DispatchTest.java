@@ -453,7 +453,7 @@ class DispatchTest extends DispatchFixture {
 
     assertThat(error.kind()).isEqualTo(Kind.UNAVAILABLE);
     assertThat(error.message())
-        .contains(node(1).shortName() + " BROKEN: connection reset")
+        .contains(node(1).shortName() + " stopped answering: connection reset")
         .contains(node(3).shortName() + " behind a relay that was tried");
   }
 

@@ -275,7 +275,7 @@ class StreamingTest {
     assertThat(client.told).containsExactly("200", "x", "failed");
     assertThat(client.error().code()).isEqualTo(ErrorCode.MAY_HAVE_RUN);
     assertThat(client.error().message())
-        .isEqualTo("model 'digits': the answer broke off (self BROKEN: engine e)");
+        .isEqualTo("model 'digits': the answer broke off (self stopped answering: engine e)");
     assertThat(mesh.streamed).isEmpty();
     assertThat(mesh.pendingTimers()).isZero();
   }
