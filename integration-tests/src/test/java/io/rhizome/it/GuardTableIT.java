@@ -66,6 +66,7 @@ final class GuardTableIT {
               "rhizome\\.v1\\.(Alert|Drift|Problem)Service/.*",
               "POST /admin/v1/(nodes/\\{node}/(un)?load|policy/(plan|proposals)|rollouts/plan)",
               "POST /admin/v1/(nodes/\\{node}/(pause|attach|detach)|console/sign-in)",
+              "POST /admin/v1/nodes/\\{node}/(backlogs|discard)",
               "POST /admin/v1/nodes/\\{node}/remove|POST /api/(pull|copy)|DELETE /api/delete",
               "rhizome\\.v1\\.ConsoleService/.*",
               "POST /v2/repository/(index|models/\\{model}/(un)?load)",

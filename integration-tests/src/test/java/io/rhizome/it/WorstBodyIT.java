@@ -362,6 +362,20 @@ final class WorstBodyIT {
             "",
             WorstBodies.json("{\"paused\":false}", "/paused")),
         new Route(
+            "POST /admin/v1/nodes/{node}/backlogs",
+            own + "/backlogs",
+            Needs.OPERATOR,
+            SMALL,
+            "",
+            WorstBodies.json("{\"node_id\":\"a\"}", "/node_id")),
+        new Route(
+            "POST /admin/v1/nodes/{node}/discard",
+            own + "/discard",
+            Needs.OPERATOR,
+            SMALL,
+            "",
+            WorstBodies.json("{\"pipeline\":\"a\"}", "/pipeline", "/sink")),
+        new Route(
             "POST /admin/v1/nodes/{node}/attach",
             own + "/attach",
             Needs.OPERATOR,

@@ -12,6 +12,8 @@ const METHODS = {
   pause: "rhizome.v1.AdminService/PauseNode",
   attach: "rhizome.v1.EngineService/AttachEngine",
   detach: "rhizome.v1.EngineService/DetachEngine",
+  backlogs: "rhizome.v1.PipelineService/ListBacklogs",
+  discard: "rhizome.v1.PipelineService/DiscardBacklogs",
 };
 const LOAD_TIMEOUT_MILLIS = 3_600_000;
 const COMMAND_TIMEOUT_MILLIS = 60_000;

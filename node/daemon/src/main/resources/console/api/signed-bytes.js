@@ -26,6 +26,9 @@ const FIELDS = {
   url: 1,
   key: 4,
   pull: 10,
+  pipeline: 1,
+  sink: 2,
+  dry_run: 3,
 };
 
 /** Returns the bytes of an operator proof. `request` is the message of a command; a read has none. */

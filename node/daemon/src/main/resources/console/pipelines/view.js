@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Pipelines view: the state of all pipelines, and the sinks and latest frame of one.
 import { read } from "../api/client.js";
+import { useKeys } from "../keys/store.js";
 import { latency, rate, sum } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html } from "../ui/preact.js";
@@ -9,6 +10,7 @@ import { link } from "../ui/route.js";
 import { Table } from "../ui/table.js";
 import { Notices } from "../ui/widgets.js";
 import { LatestFrame } from "./frame.js";
+import { SetAsideResults } from "./set-aside.js";
 
 const TONES = { running: "good", connecting: "info", failing: "bad", unowned: "bad" };
 
@@ -84,7 +86,8 @@ function PipelineDetails({ name, source, state, faults, inputs, escalations, sin
   `;
 }
 
-export function PipelinesView({ parameters }) {
+export function PipelinesView({ mesh, parameters }) {
+  const { operator } = useKeys();
   const poll = usePoll(() => read("admin/v1/pipelines"), null, MEDIUM_POLL_MILLIS);
   function show({ pipelines }) {
     // Frames may cross a priced link, so only a chosen pipeline fetches them.
@@ -109,5 +112,12 @@ export function PipelinesView({ parameters }) {
   return html`
     <${Heading} title="Pipelines" summary="Choose one to see its latest frame." poll=${poll} />
     <${Polled} poll=${poll} show=${show} />
+    ${
+      operator &&
+      mesh.data &&
+      html`
+        <${SetAsideResults} selfId=${mesh.data.self.id} />
+      `
+    }
   `;
 }

@@ -97,7 +97,7 @@ final class BacklogSurvey {
     List<CompletableFuture<Backlogs>> parts =
         members.all().stream()
             .filter(member -> id.isEmpty() || id.equals(member.id().toString()))
-            .map(this::ask)
+            .map(member -> ask(member).thenApply(part -> describe(part, member)))
             .toList();
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> {
@@ -105,6 +105,16 @@ final class BacklogSurvey {
           parts.forEach(part -> all.mergeFrom(part.join()));
           return all.build();
         });
+  }
+
+  private static Backlogs describe(Backlogs part, KnownMember member) {
+    Backlogs.Builder described = part.toBuilder();
+    for (Backlog.Builder backlog : described.getBacklogsBuilderList()) {
+      backlog
+          .setContent(BacklogLosses.describeContent(backlog.build()))
+          .setNodeId(member.id().toString());
+    }
+    return described.build();
   }
 
   private CompletableFuture<Backlogs> ask(KnownMember member) {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.grpc.Channel;
 import io.grpc.Status;
 import io.rhizome.mesh.v1.GetPipelineFrameRequest;
 import io.rhizome.mesh.v1.PipelineFrame;
@@ -17,7 +18,10 @@ import io.rhizome.node.mesh.feature.RequestFields;
 import io.rhizome.node.policy.access.Role;
 import io.rhizome.node.serving.ports.rest.AdminCalls;
 import io.rhizome.node.serving.ports.rest.RestGuard;
+import io.rhizome.v1.DiscardBacklogsRequest;
+import io.rhizome.v1.ListBacklogsRequest;
 import io.rhizome.v1.ListPipelinesResponse;
+import io.rhizome.v1.PipelineServiceGrpc;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -36,6 +40,30 @@ public record PipelineEndpoints(
   public void add() {
     routes.adminGet("pipelines", routes.observe(query -> list.get().thenApply(MessageJson::of)));
     routes.adminGet("pipelines/{name}/frame", routes.guarded(Permission.OBSERVE, this::frame));
+    // An operator's signature authorizes these calls.
+    routes.adminPost("nodes/{node}/backlogs", routes.open(this::listBacklogs));
+    routes.adminPost("nodes/{node}/discard", routes.open(this::discard));
+  }
+
+  private CompletableFuture<JsonNode> listBacklogs(ServiceRequestContext ctx, JsonNode body) {
+    ListBacklogsRequest request =
+        ListBacklogsRequest.newBuilder()
+            .setNodeId(new RequestFields(body, "node_id").text("node_id"))
+            .build();
+    Channel node = routes.withProof(ctx, PipelineServiceGrpc.getListBacklogsMethod(), request);
+    return routes.call(PipelineServiceGrpc.newStub(node)::listBacklogs, request);
+  }
+
+  private CompletableFuture<JsonNode> discard(ServiceRequestContext ctx, JsonNode body) {
+    RequestFields fields = new RequestFields(body, "pipeline", "sink", "dry_run");
+    DiscardBacklogsRequest request =
+        DiscardBacklogsRequest.newBuilder()
+            .setPipeline(fields.requiredText("pipeline"))
+            .setSink(fields.text("sink"))
+            .setDryRun(fields.flag("dry_run"))
+            .build();
+    Channel node = routes.withProof(ctx, PipelineServiceGrpc.getDiscardBacklogsMethod(), request);
+    return routes.call(PipelineServiceGrpc.newStub(node)::discardBacklogs, request);
   }
 
   /** A port that needs no keys still shows no frames without one. */
