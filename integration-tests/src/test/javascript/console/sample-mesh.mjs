@@ -16,6 +16,7 @@ const JOB = {
   id: "june",
   model: "detector",
   state: "RUNNING",
+  outcome: "running",
   done: 3,
   items: 8,
   waiting: [],
@@ -140,7 +141,8 @@ export function totalsOf(nodes) {
       model_versions: 0,
       month_bytes: -1,
     };
-    return { site, nodes: own.length, alive, details };
+    const state = alive === own.length ? "whole" : alive ? "degraded" : "away";
+    return { site, state, nodes: own.length, alive, details };
   });
   const models = [...new Set(nodes.flatMap(({ info }) => info.models.map(({ name }) => name)))];
   const isReady = (model) =>
@@ -195,7 +197,7 @@ export function sampleFleet(size) {
       month_bytes: 1.5e9,
       monthly_cap_bytes: 1e11,
     };
-    return { site: `ship-${i}`, nodes: 2, alive, details };
+    return { site: `ship-${i}`, state: alive ? "whole" : "away", nodes: 2, alive, details };
   });
   const nodes = Array.from({ length: 50 }, (_, index) => sampleNode(index, 50));
   return { nodes, sites: [], totals: { ...totalsOf(nodes), matching: 2 * size, sites } };

@@ -10,15 +10,7 @@ import { Meter } from "../ui/widgets.js";
 import { JobCosts, costOf } from "./costs.js";
 import { ResultsButton } from "./results.js";
 
-const TONES = { RUNNING: "info", DONE: "good", CANCELLED: "muted" };
-
-function State({ state, failed, items }) {
-  const outcome = failed === items ? ["bad", "failed"] : ["warn", "done with failures"];
-  const [tone, text] = state === "DONE" && failed > 0 ? outcome : [TONES[state], state.toLowerCase()];
-  return html`
-    <span class="status ${tone}">${text}</span>
-  `;
-}
+const TONES = { running: "info", done: "good", "done with failures": "warn", failed: "bad" };
 
 const column = (title, field, cell = (job) => job[field]) => ({ title, cell, sortBy: (job) => job[field] });
 
@@ -28,9 +20,9 @@ const COLUMNS = [
   column("Tenant", "tenant", ({ tenant }) => tenant || "–"),
   column(
     "State",
-    "state",
-    ({ waiting, late, ...job }) => html`
-      <${State} ...${job} />
+    "outcome",
+    ({ outcome, waiting, late }) => html`
+      <span class="status ${TONES[outcome] ?? "muted"}">${outcome}</span>
       ${
         late &&
         html`

@@ -11,7 +11,7 @@ import { html } from "../ui/preact.js";
 import { MEDIUM_POLL_MILLIS, METERED_POLL_MILLIS, useAction, usePoll } from "../ui/requests.js";
 import { link } from "../ui/route.js";
 import { Field, Form, Notices, Problem, Usage, WithCode } from "../ui/widgets.js";
-import { ActionButton } from "./action-button.js";
+import { ActionButton, previewAction } from "./action-button.js";
 import { Arrivals, EngineModels, PullDialog } from "./engine-models.js";
 import { RemovalDialog } from "./removal.js";
 
@@ -52,6 +52,13 @@ const ModelBadge = ({ name, text, tone }) => html`
   <a class="badge ${tone}" href=${link("try", { model: name })}>${text}</a>
 `;
 
+function PauseEffects({ node }) {
+  const effects = usePoll(() => previewAction(node, { action: "pause" }), null, MEDIUM_POLL_MILLIS);
+  return html`
+    <${Notices} texts=${effects.data?.warnings ?? []} />
+  `;
+}
+
 export function MachineCard({ node, mesh }) {
   const { operator } = useKeys();
   const engines = usePoll(
@@ -67,9 +74,6 @@ export function MachineCard({ node, mesh }) {
   // If the machine does not list its engines, gossip still names their models.
   const others = node.info.models.filter((model) => !engines.data || !isAttached(model));
   const isReady = (name) => others.some((model) => model.name === name && model.shown_state === "ready");
-  const unserved = new Set(
-    node.info.models.filter(({ name }) => mesh.summaries.get(name)?.state === "paused").map(shownName),
-  );
   const togglePause = () => action.run("pause", { paused: !paused, free_memory: !paused });
   const isElsewhere = (url, name) =>
     engines.data.some((other) => other.url !== url && other.models.some((model) => model.name === name));
@@ -138,7 +142,7 @@ export function MachineCard({ node, mesh }) {
         paused &&
         html`
           <p class="muted">It runs no requests until it is resumed or restarts.</p>
-          <${Notices} texts=${unserved.size ? [`No other machine serves ${[...unserved].join(", ")}.`] : []} />
+          <${PauseEffects} node=${node} />
         `
       }
       <${Problem} error=${action.error} />

@@ -14,7 +14,7 @@ const RELAYOUT_MILLIS = 10_000;
 
 const shorten = (name) => (name.length > MAX_LABEL_CHARACTERS ? `${name.slice(0, 6)}…${name.slice(-6)}` : name);
 
-export function MeshMap({ nodes, siteReports, selected }) {
+export function MeshMap({ nodes, sites, siteReports, selected }) {
   const frame = useRef();
   const [canvas, setCanvas] = useState();
   useLayoutEffect(() => {
@@ -30,6 +30,7 @@ export function MeshMap({ nodes, siteReports, selected }) {
         html`
           <${Drawing}
             nodes=${nodes.slice(0, MAX_NODES)}
+            sites=${sites}
             siteReports=${siteReports}
             canvas=${canvas}
             selected=${selected}
@@ -88,7 +89,7 @@ function useLayout(nodes, canvas) {
   return layout;
 }
 
-function Drawing({ nodes, siteReports, canvas, selected }) {
+function Drawing({ nodes, sites, siteReports, canvas, selected }) {
   const layout = useLayout(nodes, canvas);
   const { groups, marks, pitch, bounds } = layout;
   const width = Math.max(bounds.width, canvas.width);
@@ -110,7 +111,7 @@ function Drawing({ nodes, siteReports, canvas, selected }) {
             <${Site}
               ...${group}
               groups=${groups}
-              away=${!nodes.some((node) => node.up && node.site === group.members[0].site)}
+              away=${sites.some(({ site, state }) => site === group.members[0].site && state === "away")}
             />
           `,
       )}

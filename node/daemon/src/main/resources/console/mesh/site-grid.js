@@ -4,17 +4,19 @@ import { compareText } from "../ui/format.js";
 import { html, useMemo } from "../ui/preact.js";
 import { link } from "../ui/route.js";
 
+/** The node's words for the states of sites, the worst first. */
 const STATES = [
   { tone: "bad", text: "away", symbol: "×" },
-  { tone: "warn", text: "with nodes away", symbol: "!" },
+  { tone: "warn", text: "degraded", symbol: "!" },
   { tone: "good", text: "whole", symbol: "" },
 ];
 
-const rankOf = ({ nodes, alive }) => (alive === 0 ? 0 : alive < nodes ? 1 : 2);
+const rankOf = ({ state }) => STATES.findIndex(({ text }) => text === state);
+export const lookOfSite = (state) => STATES[rankOf({ state })];
 
 function Square({ site, filter }) {
   const own = `site=${site.site}`;
-  const { tone, symbol } = STATES[rankOf(site)];
+  const { tone, symbol } = lookOfSite(site.state);
   const text = `${site.site || "no site"}: ${site.alive} of ${site.nodes} nodes alive`;
   // Thousands of tab stops would trap a keyboard; the filter and the table lead to the same nodes.
   return html`

@@ -82,7 +82,7 @@ function Nodes({ mesh, selected, initialFilter = "" }) {
           <h2>Latency map</h2>
           <${Search} label="Filter nodes" placeholder="Node, site or model" value=${filter} onSearch=${setFilter} />
         </div>
-        <${MeshMap} nodes=${nodes} siteReports=${mesh.siteReports} selected=${selected} />
+        <${MeshMap} nodes=${nodes} sites=${mesh.sites} siteReports=${mesh.siteReports} selected=${selected} />
       </section>
       <${NodeDetails} selected=${selected} mesh=${mesh} />
     </div>
@@ -137,19 +137,18 @@ function Fleet({ mesh, selected, parameters }) {
   `;
 }
 
-function Totals({ mesh: { nodes, slowest } }) {
+function Totals({ mesh: { nodes, sites, slowest } }) {
   const alive = nodes.filter((node) => node.info.status === "ALIVE");
-  const sites = new Set(nodes.map((node) => node.site));
   const copies = nodes.flatMap((node) => node.info.models).filter(isReady);
   const total = (field) => sum(nodes, (node) => node.report?.[field] ?? 0);
-  const sitesAway = sites.size - new Set(nodes.filter((node) => node.up).map((node) => node.site)).size;
+  const sitesAway = sites.filter(({ state }) => state === "away").length;
   const failed = total("failed_per_second");
   return html`
     <div class="totals">
       <${Total}
         label="Nodes alive"
         tone=${nodes.some(({ health }) => health.tone === "bad") && "bad"}
-        detail="at ${count(sites.size, "site")}${sitesAway ? `, ${sitesAway} away` : ""}"
+        detail="at ${count(sites.length, "site")}${sitesAway ? `, ${sitesAway} away` : ""}"
       >
         ${alive.length} of ${nodes.length}
       <//>

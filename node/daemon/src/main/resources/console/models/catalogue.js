@@ -46,8 +46,7 @@ export function catalogueOf({ nodes, summaries }, placement, rollouts = []) {
     const counted = replicas.filter(
       (each) => isReady(each) && (isAttached(each) || wanted.includes(each.version)) && !each.copy?.not_counted,
     );
-    const isShort = summary.state === "ready" && targets.some(({ missing }) => missing > 0);
-    const text = isShort ? "short of copies" : summary.state;
+    const text = summary.state;
     return {
       ...summary,
       id: name,

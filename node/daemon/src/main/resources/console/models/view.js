@@ -4,7 +4,7 @@ import { columnOf } from "../machines/engine-models.js";
 import { RolloutBadge, useRollouts } from "../rollouts/card.js";
 import { bytes, count, includesText, rate } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
-import { html, useState } from "../ui/preact.js";
+import { html, useEffect, useState } from "../ui/preact.js";
 import { link } from "../ui/route.js";
 import { Table } from "../ui/table.js";
 import { Meter, NoModels, Problem, Search } from "../ui/widgets.js";
@@ -53,9 +53,7 @@ const MODEL_COLUMNS = [
   { title: "Current", cell: describeVersions },
   {
     title: "Ready",
-    cell: ({ ready, minimum }) => html`
-      <span class=${ready < minimum ? "warn" : ""}>${ready}</span>
-    `,
+    cell: ({ ready }) => ready,
     sortBy: ({ ready }) => ready,
   },
   { title: "Minimum", cell: ({ minimum }) => minimum ?? "–" },
@@ -108,6 +106,8 @@ export function ModelsView({ mesh, parameters }) {
     facts: facts.get(model.name) ?? [],
   }));
   const selected = models.find(({ name }) => name === parameters.model);
+  // Placement is polled slowly, but a load or an unload changes its pins at once.
+  useEffect(placement.refresh, [selected?.replicas.map(({ shown_state }) => shown_state).join()]);
   const show = ({ nodes }) => html`
     <${Problem} error=${!mesh.error && (placement.error ?? rollouts.error)} />
     <${Transfers} nodes=${nodes} />

@@ -3,6 +3,7 @@
 import { read } from "../api/client.js";
 import { useKeys } from "../keys/store.js";
 import { OperatorHint } from "../keys/view.js";
+import { readDraft } from "../ui/drafts.js";
 import { count, duration, shortId } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html, useState } from "../ui/preact.js";
@@ -67,6 +68,13 @@ function Resources({ policy, wanted, onDraft }) {
     html`
       <button onClick=${() => onDraft({ yaml, name })}>${text}</button>
     `;
+  const hasDraft = (name) => readDraft(`policy:${name}`) !== null;
+  const drafts = [
+    hasDraft("new") && edit("Continue the draft of a new resource", EXAMPLE, "new"),
+    ...policy.resources
+      .filter((each) => hasDraft(resourceName(each)))
+      .map((each) => edit(`Continue the draft of ${resourceName(each)}`, withVersion(each), resourceName(each))),
+  ];
   const replace = (text, change) =>
     operator &&
     html`
@@ -81,6 +89,7 @@ function Resources({ policy, wanted, onDraft }) {
           <h2>Resources</h2>
           ${edit("New", EXAMPLE, "new")}
         </div>
+        ${drafts}
         <${ResourceIndex} resources=${policy.resources} selected=${selected} />
         <${OperatorHint} task="change policy" />
       </section>

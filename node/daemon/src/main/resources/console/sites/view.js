@@ -2,6 +2,7 @@
 // The first page of a fleet: one row for each site, the worst first, and the problems with their remedies.
 import { read } from "../api/client.js";
 import { isFleet } from "../mesh/paging.js";
+import { lookOfSite } from "../mesh/site-grid.js";
 import { Problems, readProblems } from "../overview/problems.js";
 import { compareText, count, includesText, localTimes, number, shortTime } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
@@ -24,8 +25,9 @@ async function readSites() {
   ]);
   const bySite = Map.groupBy(problems, ({ site }) => site);
   const rows = totals.sites
-    .map(({ site, nodes, details }) => ({
+    .map(({ site, state, nodes, details }) => ({
       id: site,
+      state,
       nodes,
       ...details,
       // The node lists the most severe problem first.
@@ -38,12 +40,9 @@ async function readSites() {
   return { rows, summary };
 }
 
-function state({ present, nodes }) {
-  const [tone, text] = present === 0 ? ["bad", "away"] : present < nodes ? ["warn", "degraded"] : ["good", "whole"];
-  return html`
-    <span class="status ${tone}">${text} · ${present} of ${nodes}</span>
-  `;
-}
+const siteState = ({ state, present, nodes }) => html`
+  <span class="status ${lookOfSite(state).tone}">${state} · ${present} of ${nodes}</span>
+`;
 
 const lastContact = ({ present, last_seen_millis: seen }) => (present > 0 ? "now" : seen ? shortTime(seen) : "–");
 
@@ -73,7 +72,7 @@ const siteLink = ({ id }) => html`
 
 const COLUMNS = [
   { title: "Site", cell: siteLink, sortBy: (site) => site.id },
-  { title: "Nodes", cell: state, sortBy: (site) => site.nodes - site.present },
+  { title: "Nodes", cell: siteState, sortBy: (site) => site.nodes - site.present },
   {
     title: "Last contact",
     cell: lastContact,
@@ -103,7 +102,7 @@ export function SitesView({ mesh }) {
     </section>
     <${Problems} ...${summary} stale=${Boolean(sites.error)} />
   `;
-  const inReach = sites.data?.rows.filter(({ present }) => present > 0).length;
+  const inReach = sites.data?.rows.filter(({ state }) => state !== "away").length;
   const summary = sites.data && `${inReach} of ${count(sites.data.rows.length, "site")} in reach.`;
   return html`
     <${Heading} title="Sites" summary=${summary} poll=${sites} />

@@ -104,6 +104,7 @@ final class OperationsWiring {
             pause::apply,
             serving.engineNames()::shownName,
             models.placement.pushWarnings(),
+            models.placement::shortModels,
             models.vectors,
             cluster.runtime::nanos);
     return new AdminFeature(service, own, serving::isPaused, cluster.blocking);

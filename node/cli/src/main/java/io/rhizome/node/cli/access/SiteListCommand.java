@@ -4,6 +4,7 @@ package io.rhizome.node.cli.access;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.base.text.Names;
+import io.rhizome.node.base.text.SiteStates;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.options.PageOption;
 import io.rhizome.node.cli.output.Json;
@@ -120,7 +121,7 @@ final class SiteListCommand implements Callable<Integer> {
       int present = details.getPresent();
       table.row(
           site.getSite(),
-          present == 0 ? "away" : present < site.getNodes() ? "degraded" : "whole",
+          SiteStates.of(present, site.getNodes()),
           present + " of " + site.getNodes(),
           present > 0 ? "now" : describeLastContact(details),
           String.join(", ", details.getReleasesList()),

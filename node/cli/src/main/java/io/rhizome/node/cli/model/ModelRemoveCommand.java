@@ -3,11 +3,15 @@ package io.rhizome.node.cli.model;
 
 import io.grpc.StatusException;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.EffectsQuestion;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.mesh.members.EngineResidency;
+import io.rhizome.v1.ChallengeRequest;
 import io.rhizome.v1.PreviewActionRequest;
 import io.rhizome.v1.RemoveModelRequest;
+import java.util.ArrayList;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -16,6 +20,7 @@ import picocli.CommandLine.Mixin;
 public final class ModelRemoveCommand extends ModelVersionsCommand {
   @Mixin EffectsQuestion question = new EffectsQuestion();
 
+  private final List<String> doneNodeIds = new ArrayList<>();
   private boolean pushedOnly;
 
   ModelRemoveCommand() {
@@ -45,15 +50,31 @@ public final class ModelRemoveCommand extends ModelVersionsCommand {
 
   @Override
   int apply(NodeClient node, Identity operator, String model, long version) throws StatusException {
-    if (!everywhere) {
-      question.confirm(
-          node,
-          PreviewActionRequest.newBuilder()
-              .setAction("delete")
-              .addModels(model)
-              .setVersion(version),
-          spec.commandLine().getErr());
-    }
+    return everywhere
+        ? remove(node, operator, model, version)
+        : askAndRemove(node, operator, model, version);
+  }
+
+  /** The chosen nodes take turns, so that the one with the last copy knows that it has it. */
+  private synchronized int askAndRemove(
+      NodeClient node, Identity operator, String model, long version) throws StatusException {
+    question.confirm(
+        node,
+        PreviewActionRequest.newBuilder()
+            .setAction("delete")
+            .addModels(model)
+            .setVersion(version)
+            .addAllDoneNodeIds(doneNodeIds),
+        spec.commandLine().getErr());
+    byte[] id =
+        node.admin().challenge(ChallengeRequest.getDefaultInstance()).getNodeId().toByteArray();
+    int removed = remove(node, operator, model, version);
+    doneNodeIds.add(NodeId.of(id).toString());
+    return removed;
+  }
+
+  private int remove(NodeClient node, Identity operator, String model, long version)
+      throws StatusException {
     return node.adminWithProof(operator)
         .removeModel(
             RemoveModelRequest.newBuilder()

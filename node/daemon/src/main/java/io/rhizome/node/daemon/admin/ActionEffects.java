@@ -23,7 +23,11 @@ import java.util.stream.Stream;
 record ActionEffects(NodeInfo node, List<NodeInfo> all, Function<String, List<String>> fallbacks) {
   private static final int MAX_NAMES = 5;
 
+  /** Previews a pause, or describes the one in force. */
   ActionPreview ofPause() {
+    if (node.containsLabels("paused")) {
+      return preview(describePaused());
+    }
     return preview(describeUnserved(held -> true, held -> false));
   }
 
@@ -82,6 +86,17 @@ record ActionEffects(NodeInfo node, List<NodeInfo> all, Function<String, List<St
     }
     Predicate<ModelHeld> goes = ofModel.and(held -> version == 0 || held.getVersion() == version);
     return preview.addAllWarnings(describeUnserved(goes, goesElsewhere)).build();
+  }
+
+  /** A paused node advertises all its models as stored, so their versions tell nothing. */
+  private List<String> describePaused() {
+    List<ModelHeld> staying = others().flatMap(ActionEffects::served).toList();
+    return node.getModelsList().stream()
+        .filter(held -> staying.stream().noneMatch(copy -> copy.getName().equals(held.getName())))
+        .map(held ->
+            "No other node serves %s. %s".formatted(shownName(held), consequence(held, staying)))
+        .distinct()
+        .toList();
   }
 
   private ActionPreview ofLoss(Predicate<ModelHeld> goes, String remedyForStored) {
@@ -162,9 +177,10 @@ record ActionEffects(NodeInfo node, List<NodeInfo> all, Function<String, List<St
   }
 
   private static String describe(ModelHeld held) {
-    if (!isOfEngine(held)) {
-      return held.getName() + " version " + held.getVersion();
-    }
+    return isOfEngine(held) ? shownName(held) : held.getName() + " version " + held.getVersion();
+  }
+
+  private static String shownName(ModelHeld held) {
     return held.getOwnName().isEmpty() ? held.getName() : held.getOwnName();
   }
 

@@ -9,6 +9,7 @@ import io.rhizome.v1.ActionPreview;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PreviewActionRequest;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
@@ -28,7 +29,11 @@ public record ActionPreviews(
             .filter(each -> id.isEmpty() ? each.getSelf() : each.getNodeId().equals(id))
             .findFirst()
             .orElseThrow(() -> invalid("node_id " + Excerpt.of(id) + " names no member"));
-    ActionEffects effects = new ActionEffects(node, all, model -> names.fallback(model).models());
+    Set<String> done = Set.copyOf(request.getDoneNodeIdsList());
+    List<NodeInfo> remaining =
+        all.stream().filter(each -> !done.contains(each.getNodeId())).toList();
+    ActionEffects effects =
+        new ActionEffects(node, remaining, model -> names.fallback(model).models());
     if (request.getAction().equals("unload")) {
       if (!node.getSelf() || request.getModelsCount() != 1) {
         throw invalid("the preview of an unload takes one model, and must be asked of its node");

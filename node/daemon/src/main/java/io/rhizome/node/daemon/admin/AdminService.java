@@ -69,6 +69,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -110,6 +111,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final Consumer<PauseNodeRequest> pause;
   private final OwnNames ownNames;
   private final PushWarnings pushWarnings;
+  private final Supplier<Set<String>> shortModels;
   private final VectorsFeature vectors;
   private final LongSupplier nanoClock;
 
@@ -130,9 +132,11 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       Consumer<PauseNodeRequest> pause,
       UnaryOperator<String> shownName,
       PushWarnings pushWarnings,
+      Supplier<Set<String>> shortModels,
       VectorsFeature vectors,
       LongSupplier nanoClock) {
     this.pushWarnings = pushWarnings;
+    this.shortModels = shortModels;
     this.vectors = vectors;
     this.proofs = proofs;
     this.models = models;
@@ -242,7 +246,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
           GetOverviewResponse.Builder all = response.toBuilder();
           if (request.hasPage() && request.getModelSummaries()) {
             all.getTotalsBuilder()
-                .addAllModelSummaries(ModelStates.summarize(nodes, named.names()));
+                .addAllModelSummaries(
+                    ModelStates.summarize(nodes, named.names(), shortModels.get()));
           }
           return all.build();
         },

@@ -8,6 +8,7 @@ import io.rhizome.v1.ModelSummary;
 import io.rhizome.v1.NodeInfo;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
@@ -75,7 +76,8 @@ final class ModelStates {
     return shown.build();
   }
 
-  static List<ModelSummary> summarize(List<NodeInfo> nodes, ModelNames names) {
+  static List<ModelSummary> summarize(
+      List<NodeInfo> nodes, ModelNames names, Set<String> shortModels) {
     SortedMap<String, State> best = new TreeMap<>();
     for (NodeInfo node : nodes) {
       for (ModelHeld held : node.getModelsList()) {
@@ -84,16 +86,18 @@ final class ModelStates {
       }
     }
     return best.entrySet().stream()
-        .map(model -> summarize(model.getKey(), model.getValue(), names))
+        .map(model -> summarize(model.getKey(), model.getValue(), names, shortModels))
         .toList();
   }
 
-  private static ModelSummary summarize(String model, State state, ModelNames names) {
+  private static ModelSummary summarize(
+      String model, State state, ModelNames names, Set<String> shortModels) {
+    boolean isShort = state == State.READY && shortModels.contains(model);
     ModelNames.Target current = names.current(model, 0);
     ModelSummary.Builder summary =
         ModelSummary.newBuilder()
             .setName(model)
-            .setState(state.ofModel)
+            .setState(isShort ? "short of copies" : state.ofModel)
             .setCurrentVersion(current.model().equals(model) ? current.version() : 0)
             .addAllFallbacks(names.fallback(model).models());
     long waiting = names.isSetByPolicy(model) ? 0 : names.versions().waiting(model);

@@ -40,6 +40,18 @@ final class ActionEffectsTest {
   }
 
   @Test
+  void aPausedNodeNamesTheModelsThatNoOtherServes() {
+    NodeInfo node = holder("a", 1, "STORED").putLabels("paused", "true").build();
+    List<NodeInfo> helped = List.of(node, holder("b", 2, "READY").build());
+
+    assertThat(
+            new ActionEffects(node, List.of(node), model -> List.of()).ofPause().getWarningsList())
+        .containsExactly("No other node serves solo. Its requests will fail.");
+    assertThat(new ActionEffects(node, helped, model -> List.of()).ofPause().getWarningsList())
+        .isEmpty();
+  }
+
+  @Test
   void theUnloadOfTheLastPinnedCopyNamesTheCopiesThatFollowIt() {
     ActionEffects effects = beside(holder("b", 1, "EVICTED"), holder("c", 1, "READY"));
     assertThat(effects.ofUnload("solo", 1, List.of()).getWarningsList()).isEmpty();

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
@@ -52,6 +53,7 @@ public final class JobMessages {
         .setVersion(job.spec().version())
         .setPriority(job.spec().priority())
         .setState(status.state().name())
+        .setOutcome(outcome(status))
         .setItems(job.items())
         .setDone(status.done())
         .setFailed(status.failed())
@@ -71,6 +73,13 @@ public final class JobMessages {
         .setEndMillis(endMillis)
         .setLate(done ? finishByMillis > 0 && endMillis > finishByMillis : status.forecast().late())
         .build();
+  }
+
+  private static String outcome(JobStatus status) {
+    if (status.state() == JobStatus.State.DONE && status.failed() > 0) {
+      return status.failed() == status.job().items() ? "failed" : "done with failures";
+    }
+    return status.state().name().toLowerCase(Locale.ROOT);
   }
 
   /** Joins the choice and the bill, site by site. */

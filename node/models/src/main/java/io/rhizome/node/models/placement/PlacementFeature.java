@@ -33,9 +33,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Loads and unloads models on this node, as the Placement documents of policy ask. */
 public final class PlacementFeature implements Feature {
@@ -211,5 +213,10 @@ public final class PlacementFeature implements Feature {
   @Override
   public void drain() {
     driver.close();
+  }
+
+  /** Returns the models that have the problem {@code model-short}. Does not block. */
+  public Set<String> shortModels() {
+    return counts.problems().stream().map(Problem::subject).collect(Collectors.toSet());
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.observability.overview;
 
+import io.rhizome.node.base.text.SiteStates;
 import io.rhizome.v1.MeshTotals;
 import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -74,7 +76,13 @@ public record NodePage(List<NodeInfo> nodes, int total) {
       node.getModelsList().forEach(held -> models.add(held.getName()));
     }
     MeshTotals.Builder totals = MeshTotals.newBuilder().setMatching(total).addAllModels(models);
-    sites.values().forEach(totals::addSites);
+    Map<String, Long> present =
+        all.stream()
+            .filter(SiteSummary::isPresent)
+            .collect(Collectors.groupingBy(NodePage::site, Collectors.counting()));
+    sites.forEach((name, site) ->
+        totals.addSites(
+            site.setState(SiteStates.of(present.getOrDefault(name, 0L), site.getNodes()))));
     return totals.build();
   }
 }

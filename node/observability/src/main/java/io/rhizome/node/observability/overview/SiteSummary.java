@@ -17,10 +17,13 @@ final class SiteSummary {
 
   private SiteSummary() {}
 
+  static boolean isPresent(NodeInfo node) {
+    return PRESENT.contains(node.getStatus());
+  }
+
   /** Describes a site by its present nodes, or by their last state if all are away. */
   static SiteDetails.Builder of(List<NodeInfo> nodes) {
-    List<NodeInfo> present =
-        nodes.stream().filter(node -> PRESENT.contains(node.getStatus())).toList();
+    List<NodeInfo> present = nodes.stream().filter(SiteSummary::isPresent).toList();
     List<NodeInfo> shown = present.isEmpty() ? nodes : present;
     List<String> models =
         shown.stream()
