@@ -250,7 +250,7 @@ test("a pause says which models it takes off the mesh, and all views then agree"
   await click("Pause", region("node-2"));
   await sees("No node will serve talk. Its requests will fall back to tiny-1b.", dialog);
   await click("Pause", dialog);
-  await sees(/talk.*paused.*No other machine serves.*talk/, region("node-2"));
+  await sees(/talk.*paused.*No other node serves talk\. Its requests will fall back to tiny-1b/, region("node-2"));
   await follow("Models");
   await sees(/talk\s*paused.*tiny-1b/, page.getByRole("row"));
   await follow("Why");
@@ -316,7 +316,7 @@ test("the lines for a ranker work, and an engine's ranker gets a form", async ()
 });
 
 const PYTHON = setup.python;
-const WITH_PYTHON = { skip: !PYTHON && "it needs RHIZOME_OPENAI_PYTHON, with openai and anthropic" };
+const WITH_PYTHON = { skip: !PYTHON && "it needs RHIZOME_OPENAI_PYTHON, with openai, anthropic and ollama" };
 
 test("the lines for the packages of OpenAI and Anthropic work", WITH_PYTHON, async () => {
   await open(nodeUrl, "#/machines");
@@ -332,6 +332,42 @@ test("the lines for the packages of OpenAI and Anthropic work", WITH_PYTHON, asy
   for (const [name, call] of Object.entries(calls)) {
     const shown = new RegExp(`^export ${name}`, "i");
     assert.match(await runLines(`${name} variables`, shown, "sh", `\n'${PYTHON}' -c '${call}'`), answers[name]);
+  }
+});
+
+test("the lines for Ollama's package work", WITH_PYTHON, async () => {
+  await open(nodeUrl, "#/machines");
+  await chooseModel("talk");
+  const call = 'import ollama; print(ollama.chat("talk", [{"role": "user", "content": "Hello"}]).message.content)';
+  assert.match(await runLines("Ollama variables", /^export OLLAMA/, "sh", `\n'${PYTHON}' -c '${call}'`), /^0 1 2/);
+});
+
+/** These programs are too large to install. Each stand-in reads its program's variables, and sends its requests. */
+const STAND_INS = {
+  "Open WebUI": `open-webui() {
+    [ "$*" = serve ] && call "$(printenv OPENAI_API_BASE_URL)/models" | grep -q '"talk"' &&
+      chat "$(printenv OPENAI_API_BASE_URL)" talk
+  }`,
+  aider: `aider() {
+    [ "$1" = --model ] && [ "\${2%%/*}" = openai ] && chat "$(printenv OPENAI_API_BASE)" "\${2#openai/}"
+  }`,
+};
+const OPENAI_REQUESTS = `
+  call() { key=$(printenv OPENAI_API_KEY) && curl -fsS -H "Authorization: Bearer $key" "$@"; }
+  chat() {
+    call "$1/chat/completions" -H 'Content-Type: application/json' \\
+      -d '{"model": "'"$2"'", "stream": true, "messages": [{"role": "user", "content": "Hello"}]}'
+  }`;
+
+test("the lines for Open WebUI and aider carry the requests of those programs", async () => {
+  await open(nodeUrl, "#/machines");
+  await chooseModel("talk");
+  const lines = page.getByLabel("lines", { exact: true });
+  for (const [client, standIn] of Object.entries(STAND_INS)) {
+    await choose("Client", client);
+    await sees(client === "aider" ? "aider --model" : "open-webui serve", lines);
+    const stream = await run("bash", "-c", [OPENAI_REQUESTS, standIn, await lines.innerText()].join("\n"));
+    assert.match(stream, /"content":\s*"0.*data: \[DONE]/s);
   }
 });
 
@@ -374,6 +410,13 @@ test("an engine's embedder gets a form and lines of its own", async () => {
   const lines = page.getByLabel("lines", { exact: true });
   await sees("v1/embeddings", lines);
   assert.equal(JSON.parse(await run("sh", "-c", await lines.innerText())).data[0].embedding.length, 4);
+});
+
+test("the lines for Python embed a text", WITH_PYTHON, async () => {
+  responses["v1/models"] = { data: [{ id: "talk", capabilities: ["embedding"] }] };
+  await open(proxy.url, "#/machines");
+  await chooseModel("talk");
+  assert.equal(JSON.parse(await runLines("Python", /^from openai.*embeddings/s, PYTHON)).length, 4);
 });
 
 test("a chat marks cuts, and loses nothing to a reload or a second tab", async (context) => {
@@ -524,7 +567,7 @@ test("an operator creates, edits, restores and deletes a rule, which Why names",
   await sees("tires", page.getByRole("alert"));
   await page.keyboard.press("Escape");
   await page.reload();
-  await click("New");
+  await click("Continue the draft of a new resource");
   assert.match(await page.getByLabel("YAML documents").inputValue(), /tires/);
   await review(route("edge"));
   await signAndApply();
@@ -853,9 +896,15 @@ test("a job whose items failed says so, and why", async () => {
   const response = await fetch(`${nodeUrl}v1/jobs?model=digits&id=faulty`, { method: "POST", body });
   assert.ok(response.ok, await response.text());
   await open(proxy.url, "#/jobs");
-  await sees(/faulty.*failed/, page.getByRole("row"));
+  await sees(/^failed$/, page.getByRole("row", { name: "faulty" }).locator(".status.bad"));
   await click("Results");
   await sees(/wrong|image/, page.getByRole("table", { name: "Failed items" }));
+  await click("Close", dialog);
+
+  const items = [0, 1].map((item) => `${JSON.stringify({ item, error: `row ${item}, column 'age': no number` })}\n`);
+  await page.route("**/v1/jobs/faulty/results*", (route) => route.fulfill({ body: items.join("") }), { times: 1 });
+  await click("Results");
+  await sees(/row N, column 'age': no number\s*2\s*0, 1/, dialog.getByRole("row"));
 });
 
 test("names, labels and errors stay text", async () => {

@@ -3,7 +3,7 @@
 // file. The tests build on each other, and generate no token.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { click, dialog, follow, page, region, sees, setup, signIn, warningsOf } from "./steps.mjs";
+import { choose, click, dialog, follow, page, region, run, sees, setup, signIn, warningsOf } from "./steps.mjs";
 
 const MODEL = "smol:135m";
 
@@ -32,6 +32,14 @@ test("a copy is offered only to a machine with an Ollama", async () => {
   await page.getByLabel("Its address").fill(setup.ollamas[1]);
   await click("Attach", dialog);
   await sees(/Ollama.*It has no model yet/, region("node-2"));
+});
+
+test("the lines for Ollama point its own program at the mesh", async () => {
+  const lines = page.getByLabel("lines", { exact: true });
+  await choose("Client", "Ollama variables");
+  await sees("OLLAMA_HOST", lines);
+  const script = `export HOME="$1"\n${await lines.innerText()}\n"$0" list && "$0" show ${MODEL}`;
+  assert.match(await run("sh", "-c", script, setup.program, setup.scratch), /smol:135m.*architecture\s+llama/s);
 });
 
 test("Load puts the model into Ollama's memory", async () => {

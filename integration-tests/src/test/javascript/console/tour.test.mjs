@@ -207,6 +207,8 @@ test("the other screens work after a node has died, and name it", async () => {
   await go("Sites");
   await sees(/field.*away · 0 of 1/, page.getByRole("row"));
   await sees("start node-3, which had a copy", region("Problems"));
+  await go("Models");
+  await sees(/digits\s*short of copies/, page.getByRole("row"));
   await visit(["Sites", "Overview", "Mesh", "Events", "Why", "Rollouts", "Upgrade", "Alerts", "Drift", "Policy"]);
   await sees(/field|node-3|digits/, page.getByLabel("Worst problem"));
   await inspectDialog("New", "YAML documents");
@@ -220,6 +222,22 @@ test("a pipeline whose sink fails can be deleted", async () => {
   await inspect("refused deletion");
   await press(button("Apply without delivering them", dialog));
   await sees("Pipeline/clip (deleted)", region("History"));
+});
+
+test("the results that the deletion set aside are discarded, after a question", { timeout: 120_000 }, async () => {
+  await go("Pipelines");
+  const card = region("Set-aside results");
+  // The node sets the results aside when it learns of the deletion.
+  while ((await button("Discard", card).count()) === 0) {
+    await press(button("Search all nodes", card));
+    await card.locator("[aria-disabled=true]").waitFor({ state: "detached" });
+    await sees("These nodes did not answer: node-3", card);
+  }
+  await inspect("set-aside results");
+  await inspectDialog("Discard", /This deletes \d+ result\(s\) for sink .* of pipeline clip on node-2/, card);
+  await press(button("Discard", card));
+  await press(button("Discard", dialog));
+  await sees("No node that answered has any", card);
 });
 
 test("a key is made and revoked", async () => {
@@ -242,6 +260,7 @@ test("an answer whose holder dies keeps its words, and is marked", async () => {
   await beginAnswer("First");
   await flip("kill?2");
   await sees(/First0 1.*broke off/, page.getByRole("log"));
+  await sees("node-2 stopped answering");
   await inspect("holder died");
   await inspectDialog("Delete", "Only this browser has it");
 });

@@ -114,7 +114,10 @@ final class ConsoleIT {
       mesh.startAll();
       mesh.awaitMembers();
       operateWhenReady(mesh, "key", "create", "client");
-      run(mesh, "ollama.test.mjs", Map.of("ollamas", List.of(full.url(), empty.url())));
+      run(
+          mesh,
+          "ollama.test.mjs",
+          Map.of("ollamas", List.of(full.url(), empty.url()), "program", OllamaServer.program()));
     }
   }
 
