@@ -1032,6 +1032,20 @@ test("is read-only over plain HTTP off loopback, and says why", async () => {
   assert.equal(await page.getByRole("alert").count(), 0, "the link was not tried");
 });
 
+test("a pairing code can be withdrawn, also after its dialog was closed", async () => {
+  await openAsOperator();
+  const joinCommand = page.getByLabel("join command", { exact: true });
+  await click("Add a machine");
+  const shown = await joinCommand.innerText();
+  await click("Close");
+  await click("Add a machine");
+  assert.equal(await joinCommand.innerText(), shown);
+  await click("Withdraw the code");
+  await sees("The code has ended", page.getByRole("dialog"));
+  await click("Make another code");
+  assert.notEqual(await joinCommand.innerText(), shown);
+});
+
 test("an operator adds a machine with a code, and removes it", async (context) => {
   await openAsOperator();
   await click("Add a machine");

@@ -77,7 +77,7 @@ final class GuardTableIT {
               "rhizome\\.v1\\.RequestService/ListRequests",
               // Only an operator starts a test under load, whose requests have no key or tenant.
               "rhizome\\.v1\\.RequestService/RunBench",
-              "POST /admin/v1/pairing/codes",
+              "POST /admin/v1/pairing/(codes|withdraw)",
               "rhizome\\.v1\\.BundleService/.*",
               "rhizome\\.v1\\.JobService/(GetUpload|ListJobs|ReadResults|(Get|Watch|Cancel|Retry)Job)",
               "inference\\.GRPCInferenceService/Server(Live|Ready|Metadata)",

@@ -411,6 +411,13 @@ final class WorstBodyIT {
             "",
             WorstBodies.json("{\"api_key\":\"a\"}", "/api_key", "/token_secret", "/proposals")),
         new Route(
+            "POST /admin/v1/pairing/withdraw",
+            "/admin/v1/pairing/withdraw",
+            Needs.OPERATOR,
+            SMALL,
+            "",
+            WorstBodies.json("{\"id\":\"a\"}", "/id")),
+        new Route(
             "POST /admin/v1/policy/plan",
             "/admin/v1/policy/plan",
             Needs.VIEWER,

@@ -8,11 +8,16 @@ import { html, useEffect } from "../ui/preact.js";
 import { useAction, usePoll } from "../ui/requests.js";
 import { Copyable, Notices, Problem } from "../ui/widgets.js";
 
+/** The dialog shows its last code again while that is open, so closing it does not lose the way to withdraw it. */
+let lastCode;
+
 /** The node keeps the signed proposals, and commits those that the machine with the code asks for. */
 async function makeCode() {
+  if (lastCode && (await followCode(lastCode.id)).state === "OPEN") return lastCode;
   const { plans, ...secrets } = await read("admin/v1/pairing/plan");
   const proposals = await Promise.all(plans.map((plan) => signPlan(newProposalId(), plan)));
-  return read("admin/v1/pairing/codes", { json: { ...secrets, proposals } });
+  lastCode = await read("admin/v1/pairing/codes", { json: { ...secrets, proposals } });
+  return lastCode;
 }
 
 const followCode = (id) =>
@@ -55,6 +60,10 @@ export function PairingDialog({ onClose }) {
 
 function Code({ made, onNext }) {
   const poll = usePoll(() => followCode(made.id), made.id);
+  const withdrawing = useAction(async () => {
+    await read("admin/v1/pairing/withdraw", { json: { id: made.id } });
+    poll.refresh();
+  });
   const now = poll.data ?? made;
   const outcome = outcomeOf(now);
   if (outcome)
@@ -73,6 +82,7 @@ function Code({ made, onNext }) {
       <code>${made.address}</code>
       ${" after it."}
     </p>
-    <${Problem} error=${poll.error} />
+    <button aria-disabled=${withdrawing.busy} onClick=${withdrawing.run}>Withdraw the code</button>
+    <${Problem} error=${withdrawing.error ?? poll.error} />
   `;
 }

@@ -113,6 +113,11 @@ final class OpenCode {
     }
   }
 
+  /** Lets the code expire now. A machine that is already proving it may still get its grant. */
+  synchronized void withdraw() {
+    timeIsUp = true;
+  }
+
   /** Notes that policy has the token or the key. */
   synchronized void onGranted(PairingPurpose purpose, String name) {
     state = purpose == PairingPurpose.JOIN ? State.JOINED : State.CONNECTED;

@@ -183,7 +183,8 @@ public final class PairingClient {
           case NOT_REFUSED -> "";
           case CODE_USED -> "the code has been used, and works only once";
           case CODE_EXPIRED ->
-              "the code has expired, after %d minutes".formatted(OpenCode.LIFETIME.toMinutes());
+              "the code has expired, after %d minutes, or was withdrawn"
+                  .formatted(OpenCode.LIFETIME.toMinutes());
           case CODE_SPOILED -> "the code has ended, because somebody tried to guess it";
           case CODE_WRONG -> "the code is wrong, and a code allows only one guess";
           case CODE_UNKNOWN, UNRECOGNIZED ->

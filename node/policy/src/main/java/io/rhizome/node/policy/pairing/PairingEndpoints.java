@@ -33,12 +33,14 @@ public record PairingEndpoints(
     Supplier<String> mesh,
     Supplier<PolicySnapshot> policy,
     LongSupplier wallMillis,
-    Function<CreateCodeRequest, CompletableFuture<CodeInfo>> create) {
+    Function<CreateCodeRequest, CompletableFuture<CodeInfo>> create,
+    Function<String, CompletableFuture<CodeInfo>> withdraw) {
   public void add() {
     var service = PairingServiceGrpc.newStub(routes.local());
     routes.adminGet(
         "pairing/plan", routes.observe(query -> CompletableFuture.completedFuture(plan())));
     routes.adminPost("pairing/codes", routes.open(this::createCode));
+    routes.adminPost("pairing/withdraw", routes.open(this::withdrawCode));
     routes.adminGet(
         "pairing/code",
         routes.observe(query ->
@@ -65,6 +67,13 @@ public record PairingEndpoints(
       plans.add(PolicyJson.planOf(mesh.get(), now, List.of(change)));
     }
     return root;
+  }
+
+  private CompletableFuture<JsonNode> withdrawCode(ServiceRequestContext ctx, JsonNode body) {
+    routes.requireProof(ctx);
+    return withdraw
+        .apply(new RequestFields(body, "id").requiredText("id"))
+        .thenApply(MessageJson::of);
   }
 
   private CompletableFuture<JsonNode> createCode(ServiceRequestContext ctx, JsonNode body) {

@@ -122,7 +122,8 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
             () -> enrolled.current().mesh().orElse(""),
             policy::snapshot,
             runtime::wallMillis,
-            this::create)
+            this::create,
+            this::withdraw)
         .add();
   }
 
@@ -149,16 +150,23 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
 
   @Override
   public void getCode(GetCodeRequest request, StreamObserver<CodeInfo> observer) {
-    UnaryResponses.send(
-        codes
-            .find(request.getId())
-            .map(open -> CompletableFuture.completedFuture(describe(open).build()))
-            .orElseGet(() ->
-                fail(
-                    Status.NOT_FOUND,
-                    "this node has no code with the id %s; a restart ends all codes"
-                        .formatted(Excerpt.of(request.getId())))),
-        observer);
+    UnaryResponses.send(find(request.getId()), observer);
+  }
+
+  private CompletableFuture<CodeInfo> withdraw(String id) {
+    codes.find(id).ifPresent(OpenCode::withdraw);
+    return find(id);
+  }
+
+  private CompletableFuture<CodeInfo> find(String id) {
+    return codes
+        .find(id)
+        .map(open -> CompletableFuture.completedFuture(describe(open).build()))
+        .orElseGet(() ->
+            fail(
+                Status.NOT_FOUND,
+                "this node has no code with the id %s; a restart ends all codes"
+                    .formatted(Excerpt.of(id))));
   }
 
   private CodeInfo.Builder describe(OpenCode open) {

@@ -352,6 +352,17 @@ final class PairingTest {
   }
 
   @Test
+  void aWithdrawnCodeGivesNothingEvenInMidExchange() throws Exception {
+    Machine laptop = begin("laptop", JOIN);
+    open.withdraw();
+
+    assertThatThrownBy(laptop::finish).hasMessageContaining("was withdrawn");
+    assertThat(state()).isEqualTo(State.EXPIRED);
+    assertThat(codes.hasLiveCode()).isFalse();
+    assertThat(granted()).isEmpty();
+  }
+
+  @Test
   void aCodeExpiresWhileItsMachineSleepsAndNoClockRevivesIt() {
     wallMillis.addAndGet(OpenCode.LIFETIME.toMillis() - 1_000);
     assertThat(state()).isEqualTo(State.OPEN);

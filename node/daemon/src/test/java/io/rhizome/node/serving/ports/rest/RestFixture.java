@@ -309,7 +309,8 @@ final class RestFixture implements AutoCloseable {
                               () -> "mesh",
                               policy.store()::snapshot,
                               System::currentTimeMillis,
-                              request -> new CompletableFuture<>())
+                              request -> new CompletableFuture<>(),
+                              id -> new CompletableFuture<>())
                           .add(),
                   routes ->
                       UpgradeEndpoint.add(
