@@ -2,6 +2,8 @@
 // Manages the models of two real Ollamas in Chromium, and asks each Ollama itself what happened. ConsoleIT runs this
 // file. The tests build on each other, and generate no token.
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { test } from "node:test";
 import { choose, click, dialog, follow, page, region, run, sees, setup, signIn, warningsOf } from "./steps.mjs";
 
@@ -40,6 +42,32 @@ test("the lines for Ollama point its own program at the mesh", async () => {
   await sees("OLLAMA_HOST", lines);
   const script = `export HOME="$1"\n${await lines.innerText()}\n"$0" list && "$0" show ${MODEL}`;
   assert.match(await run("sh", "-c", script, setup.program, setup.scratch), /smol:135m.*architecture\s+llama/s);
+});
+
+test("Cancel stops a pull", async (context) => {
+  const silentRegistry = createServer((socket) => socket.on("error", () => {}).resume());
+  await once(silentRegistry.listen(0, "127.0.0.1"), "listening");
+  context.after(() => silentRegistry.close());
+  const called = once(silentRegistry, "connection");
+  await click("Add a model", region("node-1"));
+  await page.getByLabel("Its name in Ollama").fill(`127.0.0.1:${silentRegistry.address().port}/library/slow`);
+  await click("Add", dialog);
+  await called;
+  await click("Cancel the download", dialog);
+  await sees("an operator cancelled the download", dialog.getByRole("alert"));
+  await click("Close", dialog);
+});
+
+test("a machine's card offers to cancel a download, and says if the node cancelled nothing", async () => {
+  const ended = { name: "ended:1b", version: 1, stage: "FETCHING", bytes_done: 1e8, bytes_total: 4e8 };
+  await page.route("**/admin/v1/mesh*", async (route) => {
+    const response = await route.fetch();
+    const json = JSON.parse(await response.text(), (key, value) => (key === "transfers" ? [ended] : value));
+    await route.fulfill({ response, json });
+  });
+  await click("Cancel the download", region("node-1"));
+  await sees("Nothing was cancelled", region("node-1").getByRole("alert"));
+  await page.unrouteAll({ behavior: "wait" });
 });
 
 test("Load puts the model into Ollama's memory", async () => {

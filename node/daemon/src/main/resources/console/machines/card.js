@@ -74,6 +74,9 @@ export function MachineCard({ node, mesh }) {
   // If the machine does not list its engines, gossip still names their models.
   const others = node.info.models.filter((model) => !engines.data || !isAttached(model));
   const isReady = (name) => others.some((model) => model.name === name && model.shown_state === "ready");
+  const hasOllama = engines.data?.some(({ kind }) => kind === "Ollama");
+  const isPushed = (name) =>
+    mesh.nodes.some(({ info }) => info.models.some((model) => model.name === name && !isAttached(model)));
   const togglePause = () => action.run("pause", { paused: !paused, free_memory: !paused });
   const isElsewhere = (url, name) =>
     engines.data.some((other) => other.url !== url && other.models.some((model) => model.name === name));
@@ -112,7 +115,7 @@ export function MachineCard({ node, mesh }) {
           <//>
         `,
       )}
-      <${Arrivals} node=${node} />
+      <${Arrivals} node=${node} canCancel=${(name) => operator && hasOllama && !isPushed(name)} />
       ${
         others.length > 0 &&
         html`

@@ -95,17 +95,39 @@ export function EngineModels({ engine, node, mesh, onChange }) {
   `;
 }
 
+/** An unload stops a pull or copy. The last release answers it as if none were running. */
+function CancelButton({ node, name }) {
+  const cancelling = useAction(() =>
+    command("unload", node.id, { name }).catch((error) => {
+      if (error.status !== 404) throw error;
+      throw new Error(`Nothing was cancelled: the download has ended, or ${node.name} needs an upgrade for this.`);
+    }),
+  );
+  return html`
+    <button aria-disabled=${cancelling.busy} onClick=${cancelling.run}>Cancel the download</button>
+    <${Problem} error=${cancelling.error} />
+  `;
+}
+
 /** The progress of the models that arrive at a machine. */
-export const Arrivals = ({ node }) =>
+export const Arrivals = ({ node, canCancel }) =>
   (node?.report?.transfers ?? []).map(({ name, stage, bytes_done, bytes_total }) => {
     const state = stage === "FETCHING" ? `${bytes(bytes_done)} of ${bytes(bytes_total)}` : stage.toLowerCase();
     return html`
       <p><${Meter} share=${bytes_done / bytes_total} text="${name}: ${state}" /></p>
+      ${
+        stage === "FETCHING" &&
+        canCancel?.(name) &&
+        html`
+          <div class="row" key=${name}><${CancelButton} node=${node} name=${name} /></div>
+        `
+      }
     `;
   });
 
-const GOES_ON = html`
+const goesOn = (node, name) => html`
   <p class="muted" role="status">It goes on if you close this window.</p>
+  <${CancelButton} node=${node} name=${name} />
 `;
 
 /** Each machine is asked on its own, so a fleet offers only some. */
@@ -143,7 +165,7 @@ function CopyDialog({ model, mesh, onClose }) {
                 <button class="primary" aria-disabled=${copying.busy} onClick=${copying.run}>Copy</button>
               </div>
               <${Arrivals} node=${target} />
-              ${copying.busy && GOES_ON}
+              ${copying.busy && goesOn(target, model.name)}
               <${Problem} error=${copying.error} />
             `
           : html`
@@ -155,7 +177,9 @@ function CopyDialog({ model, mesh, onClose }) {
 }
 
 export function PullDialog({ node, onPulled, onClose }) {
+  const [pulled, setPulled] = useState();
   const pulling = useAction(async ({ name }) => {
+    setPulled(name.trim());
     await command("load", node.id, { name: name.trim(), pull: true });
     onPulled();
     onClose();
@@ -170,7 +194,7 @@ export function PullDialog({ node, onPulled, onClose }) {
         <button class="primary" aria-disabled=${pulling.busy}>Add</button>
       <//>
       <${Arrivals} node=${node} />
-      ${pulling.busy && GOES_ON}
+      ${pulling.busy && goesOn(node, pulled)}
       <${Problem} error=${pulling.error} />
     <//>
   `;

@@ -352,6 +352,13 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   @Override
   public void unloadModel(
       UnloadModelRequest request, StreamObserver<UnloadModelResponse> observer) {
+    boolean cancelled =
+        request.getVersion() <= EngineResidency.VERSION && ollama.cancelArrival(request.getName());
+    if (cancelled && !ollama.isHere(request.getName())) {
+      observer.onNext(UnloadModelResponse.newBuilder().setUnloaded(1).build());
+      observer.onCompleted();
+      return;
+    }
     ModelResponses.answer(
         isOfOllama(request.getName(), request.getVersion())
             ? ollama.unload(request.getName())

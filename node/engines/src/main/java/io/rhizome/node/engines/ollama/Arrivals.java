@@ -69,6 +69,23 @@ final class Arrivals implements AutoCloseable {
     return watcher.done();
   }
 
+  /** Stops the arrival of a model for all its callers. Returns false if there is none. */
+  boolean cancel(String model) {
+    Arrival arrival;
+    synchronized (this) {
+      arrival = running.get(model);
+    }
+    if (arrival == null) {
+      return false;
+    }
+    ModelException cancelled =
+        new ModelException(
+            ModelException.Code.UNAVAILABLE,
+            "an operator cancelled the download of '%s'; repeat it to continue".formatted(model));
+    arrival.watchers().forEach(watcher -> watcher.done().completeExceptionally(cancelled));
+    return true;
+  }
+
   private synchronized void leave(String model, Watcher watcher) {
     Arrival arrival = running.get(model);
     if (arrival != null && arrival.watchers().remove(watcher) && arrival.watchers().isEmpty()) {

@@ -63,6 +63,11 @@ public final class OllamaModels {
         && (!holders(model).isEmpty() || !ollamas.holding(model).isEmpty());
   }
 
+  /** Returns whether an Ollama of this node has a model. */
+  public boolean isHere(String name) {
+    return !ollamas.holding(meshName(name)).isEmpty();
+  }
+
   /** Loads a model into Ollama's memory. Copies it from a peer first, if it is not here. */
   public CompletableFuture<Void> load(String name, Consumer<LoadProgress> progress) {
     String model = meshName(name);
@@ -302,6 +307,11 @@ public final class OllamaModels {
           "this node would not offer %s as '%s'; attach its Ollama with `--name %s=%s`, and with that name in `--only` if it has such a list"
               .formatted(ownName, model, model, ownName));
     }
+  }
+
+  /** Stops the pull or copy of a model. Returns false if none is running. */
+  public boolean cancelArrival(String name) {
+    return arrivals.cancel(meshName(name));
   }
 
   /** Frees the memory of a model, and returns the number of Ollamas that have it. */

@@ -3,10 +3,14 @@ package io.rhizome.node.engines.ollama;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.mesh.members.ModelOrigin;
 import io.rhizome.node.mesh.members.Weights;
+import io.rhizome.node.models.loading.LoadTracker;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
 class OllamaModelsTest {
@@ -41,6 +45,32 @@ class OllamaModelsTest {
 
     assertThat(PeerCopies.bestFirst(holders, false)).map(Holder::name).startsWith("pc", "old-pc");
     assertThat(PeerCopies.bestFirst(holders, true)).map(Holder::name).startsWith("mac", "old-mac");
+  }
+
+  @Test
+  void cancellingAnArrivalStopsItsWorkAndTellsEachCaller() throws InterruptedException {
+    CountDownLatch stopped = new CountDownLatch(1);
+    Arrivals.Work endless =
+        progress -> {
+          try {
+            new CountDownLatch(1).await();
+          } finally {
+            stopped.countDown();
+          }
+        };
+    try (Arrivals arrivals = new Arrivals(NodeRuntime.system(), new LoadTracker(() -> 0)::begin)) {
+      List<CompletableFuture<Void>> callers =
+          List.of(arrivals.await("m", endless, now -> {}), arrivals.await("m", endless, now -> {}));
+
+      assertThat(arrivals.cancel("other")).isFalse();
+      assertThat(arrivals.cancel("m")).isTrue();
+
+      for (CompletableFuture<Void> caller : callers) {
+        assertThat(caller.exceptionNow()).hasMessageContaining("cancelled the download of 'm'");
+      }
+      assertThat(arrivals.cancel("m")).isFalse();
+      stopped.await();
+    }
   }
 
   @Test
