@@ -66,6 +66,7 @@ final class GuardTableIT {
               "rhizome\\.v1\\.(Alert|Drift|Problem)Service/.*",
               "POST /admin/v1/(nodes/\\{node}/(un)?load|policy/(plan|proposals)|rollouts/plan)",
               "POST /admin/v1/(nodes/\\{node}/(pause|attach|detach)|console/sign-in)",
+              "POST /admin/v1/nodes/\\{node}/(backlogs|discard)",
               "POST /admin/v1/nodes/\\{node}/remove|POST /api/(pull|copy)|DELETE /api/delete",
               "rhizome\\.v1\\.ConsoleService/.*",
               "POST /v2/repository/(index|models/\\{model}/(un)?load)",
@@ -76,7 +77,7 @@ final class GuardTableIT {
               "rhizome\\.v1\\.RequestService/ListRequests",
               // Only an operator starts a test under load, whose requests have no key or tenant.
               "rhizome\\.v1\\.RequestService/RunBench",
-              "POST /admin/v1/pairing/codes",
+              "POST /admin/v1/pairing/(codes|withdraw)",
               "rhizome\\.v1\\.BundleService/.*",
               "rhizome\\.v1\\.JobService/(GetUpload|ListJobs|ReadResults|(Get|Watch|Cancel|Retry)Job)",
               "inference\\.GRPCInferenceService/Server(Live|Ready|Metadata)",

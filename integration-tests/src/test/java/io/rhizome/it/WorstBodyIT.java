@@ -362,6 +362,20 @@ final class WorstBodyIT {
             "",
             WorstBodies.json("{\"paused\":false}", "/paused")),
         new Route(
+            "POST /admin/v1/nodes/{node}/backlogs",
+            own + "/backlogs",
+            Needs.OPERATOR,
+            SMALL,
+            "",
+            WorstBodies.json("{\"node_id\":\"a\"}", "/node_id")),
+        new Route(
+            "POST /admin/v1/nodes/{node}/discard",
+            own + "/discard",
+            Needs.OPERATOR,
+            SMALL,
+            "",
+            WorstBodies.json("{\"pipeline\":\"a\"}", "/pipeline", "/sink")),
+        new Route(
             "POST /admin/v1/nodes/{node}/attach",
             own + "/attach",
             Needs.OPERATOR,
@@ -396,6 +410,13 @@ final class WorstBodyIT {
             SMALL,
             "",
             WorstBodies.json("{\"api_key\":\"a\"}", "/api_key", "/token_secret", "/proposals")),
+        new Route(
+            "POST /admin/v1/pairing/withdraw",
+            "/admin/v1/pairing/withdraw",
+            Needs.OPERATOR,
+            SMALL,
+            "",
+            WorstBodies.json("{\"id\":\"a\"}", "/id")),
         new Route(
             "POST /admin/v1/policy/plan",
             "/admin/v1/policy/plan",
