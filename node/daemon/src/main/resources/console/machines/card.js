@@ -11,7 +11,7 @@ import { html } from "../ui/preact.js";
 import { MEDIUM_POLL_MILLIS, METERED_POLL_MILLIS, useAction, usePoll } from "../ui/requests.js";
 import { link } from "../ui/route.js";
 import { Field, Form, Notices, Problem, Usage, WithCode } from "../ui/widgets.js";
-import { ActionButton, previewAction } from "./action-button.js";
+import { ActionButton } from "./action-button.js";
 import { Arrivals, EngineModels, PullDialog } from "./engine-models.js";
 import { RemovalDialog } from "./removal.js";
 
@@ -53,7 +53,8 @@ const ModelBadge = ({ name, text, tone }) => html`
 `;
 
 function PauseEffects({ node }) {
-  const effects = usePoll(() => previewAction(node, { action: "pause" }), null, MEDIUM_POLL_MILLIS);
+  const query = { action: "paused" };
+  const effects = usePoll(() => read(`admin/v1/nodes/${node.id}/effects`, { query }), null, MEDIUM_POLL_MILLIS);
   return html`
     <${Notices} texts=${effects.data?.warnings ?? []} />
   `;

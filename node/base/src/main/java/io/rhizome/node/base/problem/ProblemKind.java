@@ -20,7 +20,7 @@ public enum ProblemKind {
       Severity.CRITICAL,
       "a node runs a release that [cannot work beside this one](upgrading.md#from-05-or-older), or 0.6 after the upgrade was [finished](upgrading.md#finish-the-upgrade)"),
 
-  MODEL_DOWN(Severity.CRITICAL, "no node that is up serves a model, or has its current version"),
+  MODEL_DOWN(Severity.CRITICAL, "no node that is up has a model, or its current version"),
   MODEL_SHORT(Severity.WARNING, "a model has fewer copies than its placement asks for"),
   ENGINE_DOWN(
       Severity.WARNING,

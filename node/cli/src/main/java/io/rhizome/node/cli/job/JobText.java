@@ -45,7 +45,7 @@ final class JobText {
       table.row(
           job.getId(),
           model(job),
-          job.getOutcome().isEmpty() ? state(job) : job.getOutcome(),
+          state(job),
           Integer.toString(job.getItems()),
           Integer.toString(job.getDone()),
           Integer.toString(job.getFailed()),

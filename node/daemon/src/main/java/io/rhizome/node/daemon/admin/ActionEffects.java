@@ -23,11 +23,7 @@ import java.util.stream.Stream;
 record ActionEffects(NodeInfo node, List<NodeInfo> all, Function<String, List<String>> fallbacks) {
   private static final int MAX_NAMES = 5;
 
-  /** Previews a pause, or describes the one in force. */
   ActionPreview ofPause() {
-    if (node.containsLabels("paused")) {
-      return preview(describePaused());
-    }
     return preview(describeUnserved(held -> true, held -> false));
   }
 
@@ -88,15 +84,18 @@ record ActionEffects(NodeInfo node, List<NodeInfo> all, Function<String, List<St
     return preview.addAllWarnings(describeUnserved(goes, goesElsewhere)).build();
   }
 
-  /** A paused node advertises all its models as stored, so their versions tell nothing. */
-  private List<String> describePaused() {
+  /** Describes a pause in force. The node advertises all its models as stored, of any version. */
+  ActionPreview ofPaused() {
     List<ModelHeld> staying = others().flatMap(ActionEffects::served).toList();
-    return node.getModelsList().stream()
-        .filter(held -> staying.stream().noneMatch(copy -> copy.getName().equals(held.getName())))
-        .map(held ->
-            "No other node serves %s. %s".formatted(shownName(held), consequence(held, staying)))
-        .distinct()
-        .toList();
+    return preview(
+        node.getModelsList().stream()
+            .filter(
+                held -> staying.stream().noneMatch(copy -> copy.getName().equals(held.getName())))
+            .map(held ->
+                "No other node serves %s. %s"
+                    .formatted(shownName(held), consequence(held, staying)))
+            .distinct()
+            .toList());
   }
 
   private ActionPreview ofLoss(Predicate<ModelHeld> goes, String remedyForStored) {

@@ -43,12 +43,13 @@ public record ActionPreviews(
     return CompletableFuture.completedFuture(
         switch (request.getAction()) {
           case "pause" -> effects.ofPause();
+          case "paused" -> effects.ofPaused();
           case "detach" -> effects.ofDetach(request.getModelsList());
           case "delete" -> ofDelete(effects, request.getModelsList(), request.getVersion());
           case "remove" -> effects.ofRemoval();
           default ->
               throw invalid(
-                  "action must be unload, delete, detach, pause or remove, not "
+                  "action must be unload, delete, detach, pause, paused or remove, not "
                       + Excerpt.of(request.getAction()));
         });
   }

@@ -45,9 +45,9 @@ final class ActionEffectsTest {
     List<NodeInfo> helped = List.of(node, holder("b", 2, "READY").build());
 
     assertThat(
-            new ActionEffects(node, List.of(node), model -> List.of()).ofPause().getWarningsList())
+            new ActionEffects(node, List.of(node), model -> List.of()).ofPaused().getWarningsList())
         .containsExactly("No other node serves solo. Its requests will fail.");
-    assertThat(new ActionEffects(node, helped, model -> List.of()).ofPause().getWarningsList())
+    assertThat(new ActionEffects(node, helped, model -> List.of()).ofPaused().getWarningsList())
         .isEmpty();
   }
 

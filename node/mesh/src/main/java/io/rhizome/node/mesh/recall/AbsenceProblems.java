@@ -4,13 +4,16 @@ package io.rhizome.node.mesh.recall;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.text.Names;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.mesh.members.KnownMember;
 import io.rhizome.node.mesh.members.Weights;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -46,30 +49,46 @@ public final class AbsenceProblems {
             .filter(KnownMember::present)
             .map(KnownMember::site)
             .collect(Collectors.toSet());
-    Set<String> stored =
-        members.stream()
-            .filter(KnownMember::present)
-            .flatMap(node -> node.models().stream())
-            .filter(AbsenceProblems::isOnlyStored)
-            .map(Residency::model)
-            .collect(Collectors.toSet());
+    Set<String> unloaded = onlyStored(members);
     return Stream.concat(
             absent.stream()
                 .sorted(Comparator.comparing(node -> !presentSites.contains(node.site())))
                 .limit(MAX_OF_A_KIND)
-                .map(AbsenceProblems::absentNode),
+                .map(node -> absentNode(node, unloaded)),
             lostHolders(members, absent).entrySet().stream()
                 .limit(MAX_OF_A_KIND)
-                .map(model -> downModel(model.getKey(), model.getValue(), absent, stored)))
+                .map(model -> downModel(model.getKey(), model.getValue(), absent)))
         .toList();
   }
 
-  /** True for files that a node has and does not serve. An engine's model needs its engine. */
-  private static boolean isOnlyStored(Residency held) {
-    return !held.state().isServed() && !EngineResidency.isEngineModel(held);
+  /** Finds the models of which present nodes have files, but serve no version. */
+  private static Set<String> onlyStored(List<KnownMember> members) {
+    Map<Boolean, Set<String>> byServed =
+        members.stream()
+            .filter(KnownMember::present)
+            .flatMap(node -> node.models().stream())
+            .filter(held -> !EngineResidency.isEngineModel(held))
+            .collect(
+                Collectors.partitioningBy(
+                    held -> held.state().isServed(),
+                    Collectors.mapping(Residency::model, Collectors.toSet())));
+    Set<String> stored = new HashSet<>(byServed.getOrDefault(false, Set.of()));
+    stored.removeAll(byServed.getOrDefault(true, Set.of()));
+    return stored;
   }
 
-  private static Problem absentNode(KnownMember node) {
+  private static Problem absentNode(KnownMember node, Set<String> unloaded) {
+    List<String> missed =
+        node.models().stream()
+            .filter(held -> held.state().isServed() && unloaded.contains(held.model()))
+            .map(Residency::model)
+            .distinct()
+            .toList();
+    String loss =
+        missed.isEmpty()
+            ? ""
+            : "; other nodes only store %s, so requests may fail until one loads it"
+                .formatted(Names.some(missed, MAX_NAMED_HOLDERS));
     String where = node.site().isEmpty() ? "" : " at site " + node.site();
     String when =
         node.lastSeenMillis() == 0
@@ -79,11 +98,11 @@ public final class AbsenceProblems {
     return ProblemKind.NODE_ABSENT.of(
         node.name(),
         node.site(),
-        "node " + node.name() + where + " is away" + when,
+        "node " + node.name() + where + " is away" + when + loss,
         "start it, or remove it for good with `rhizome node retire " + node.name() + "`");
   }
 
-  /** Finds the models that absent nodes served, and of which no present node serves any version. */
+  /** Finds the models that absent nodes served, and of which no present node has any version. */
   private static SortedMap<String, SortedSet<String>> lostHolders(
       List<KnownMember> members, List<KnownMember> absent) {
     SortedMap<String, SortedSet<String>> holders = new TreeMap<>();
@@ -96,7 +115,6 @@ public final class AbsenceProblems {
     members.stream()
         .filter(KnownMember::present)
         .flatMap(node -> node.models().stream())
-        .filter(held -> !isOnlyStored(held))
         .forEach(held -> holders.remove(held.model()));
     return holders;
   }
@@ -113,26 +131,17 @@ public final class AbsenceProblems {
   }
 
   private static Problem downModel(
-      String model, SortedSet<String> holders, List<KnownMember> absent, Set<String> stored) {
+      String model, SortedSet<String> holders, List<KnownMember> absent) {
     boolean ofEngine =
         absent.stream()
             .flatMap(node -> node.models().stream())
             .anyMatch(held -> held.model().equals(model) && EngineResidency.isEngineModel(held));
-    String names =
-        holders.stream().limit(MAX_NAMED_HOLDERS).collect(Collectors.joining(", "))
-            + (holders.size() > MAX_NAMED_HOLDERS ? " and more" : "");
-    if (stored.contains(model)) {
-      return ProblemKind.MODEL_DOWN.of(
-          model,
-          "",
-          "model %s is down: only absent nodes served it (%s), and others only store it"
-              .formatted(model, names),
-          "start one of them, or run `rhizome model load %s`".formatted(model));
-    }
+    String names = holders.stream().limit(MAX_NAMED_HOLDERS).collect(Collectors.joining(", "));
     return ProblemKind.MODEL_DOWN.of(
         model,
         "",
-        "model %s is down: only absent nodes hold it (%s)".formatted(model, names),
+        "model %s is down: only absent nodes hold it (%s%s)"
+            .formatted(model, names, holders.size() > MAX_NAMED_HOLDERS ? " and more" : ""),
         ofEngine
             ? "start one of them, or add the model to the engine of another node"
             : "start one of them, or push the model again");

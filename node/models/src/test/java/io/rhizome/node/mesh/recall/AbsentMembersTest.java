@@ -267,19 +267,17 @@ class AbsentMembersTest {
   }
 
   @Test
-  void aModelIsDownIfPresentNodesOnlyStoreIt() {
+  void anAbsentNodeNamesTheModelsThatOthersOnlyStore() {
     Observer observer = witnessTheLossOfTheShip();
 
     observer.hear(
         1, Status.ALIVE, 1, new Residency("logbook", 3, "ab".repeat(32), Residency.State.STORED));
-    assertThat(AbsenceProblems.of(observer.members.all()).getLast().text())
-        .startsWith("model logbook is down: only absent nodes served it (node-ship)")
-        .endsWith("`rhizome model load logbook`");
+    assertThat(AbsenceProblems.of(observer.members.all()).getFirst().text())
+        .contains("other nodes only store logbook, so requests may fail");
 
     observer.hear(1, Status.ALIVE, 1, LOGBOOK);
-    assertThat(AbsenceProblems.of(observer.members.all()))
-        .extracting(Problem::kind)
-        .containsExactly("node-absent");
+    assertThat(AbsenceProblems.of(observer.members.all()).getFirst().text())
+        .doesNotContain("logbook");
   }
 
   @Test
