@@ -80,7 +80,7 @@ final class MessageTrail {
                 .count();
   }
 
-  /** The cases follow "The id of a message" in docs/reference/pipeline-sources.md. */
+  /** The cases follow "The id of a message" in node/pipelines/README.md. */
   private static boolean isInDoubt(Stage stage, Connection last, Connection next) {
     boolean brief =
         last.firstMessage == null
