@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 
 /**
  * Measures how much the responses of two versions differ, by the rules under "Comparing answers" in
- * {@code docs/reference/rollouts.md}.
+ * {@code node/models/README.md}.
  *
  * @param by the comparison of floating-point outputs; all others must be equal
  * @param percent the share of requests to compare
