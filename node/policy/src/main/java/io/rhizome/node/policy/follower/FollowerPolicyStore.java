@@ -653,7 +653,12 @@ public final class FollowerPolicyStore implements PolicyStore {
 
     @Override
     public void onEnd(String why) {
-      runIfCurrent(() -> end(why));
+      // An end is no progress, so the wait before the next stream grows.
+      post(() -> {
+        if (stream == this) {
+          end(why);
+        }
+      });
     }
 
     private void runIfCurrent(Runnable event) {

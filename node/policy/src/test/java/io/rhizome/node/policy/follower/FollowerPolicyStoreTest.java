@@ -24,8 +24,10 @@ import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.quorum.VirtualScheduler;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -62,6 +64,7 @@ class FollowerPolicyStoreTest {
   /** Simulates a voter, an unreachable one, and one that does not know that it lost its vote. */
   private final class Source implements PolicySource {
     final List<Listener> listeners = new CopyOnWriteArrayList<>();
+    final AtomicInteger failedStreams = new AtomicInteger();
     Voting first = new Voting(List.of(VOTER), true, 1);
 
     /** True if the test sends the records. */
@@ -74,6 +77,7 @@ class FollowerPolicyStoreTest {
         return () -> {};
       }
       if (!from.equals(VOTER)) {
+        failedStreams.incrementAndGet();
         listener.onEnd("nobody is there");
         return () -> {};
       }
@@ -191,6 +195,17 @@ class FollowerPolicyStoreTest {
           return follower.snapshot().version() == 2;
         });
     assertThat(follower.status().voters()).containsExactly(VOTER);
+  }
+
+  @Test
+  void asksAnUnreachableVoterOnlyEveryFewSeconds() throws IOException {
+    VirtualScheduler virtual = new VirtualScheduler();
+    new FollowerPolicyStore(source, saved, virtual, virtual::nanoTime, random)
+        .onVoters(List.of(GONE));
+
+    virtual.pass(Duration.ofMinutes(1));
+
+    assertThat(source.failedStreams.get()).isBetween(12, 31);
   }
 
   @Test

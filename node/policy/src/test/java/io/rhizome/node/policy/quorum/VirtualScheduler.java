@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * A clock and all threads of one process, run by the test's thread: the same order each time. The
  * process can be killed between any two pieces of blocking work.
  */
-final class VirtualScheduler extends AbstractExecutorService implements ScheduledExecutorService {
+public final class VirtualScheduler extends AbstractExecutorService
+    implements ScheduledExecutorService {
   private final VirtualTime time = new VirtualTime();
   private final EventQueue events = new EventQueue(time);
   private long blockingLeft = Long.MAX_VALUE;
@@ -65,7 +66,7 @@ final class VirtualScheduler extends AbstractExecutorService implements Schedule
     }
   }
 
-  long nanoTime() {
+  public long nanoTime() {
     return time.nowNanos();
   }
 
@@ -103,7 +104,7 @@ final class VirtualScheduler extends AbstractExecutorService implements Schedule
   }
 
   /** Advances time. A killed process runs nothing. */
-  void pass(Duration duration) {
+  public void pass(Duration duration) {
     events.runUntil(time.nowNanos() + duration.toNanos());
   }
 
