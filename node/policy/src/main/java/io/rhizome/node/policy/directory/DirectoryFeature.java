@@ -131,7 +131,7 @@ public final class DirectoryFeature implements Feature {
             member -> routing.place(member, member));
     return List.of(
         PeerService.of(new DirectoryService(answers, client, enrollments)).blockingOn(blocking),
-        PeerService.forStrangers(new IntroductionService(enrollments, enrolled))
+        PeerService.forStrangers(new IntroductionService(enrollments, enrolled, client::isLeaf))
             .blockingOn(blocking));
   }
 

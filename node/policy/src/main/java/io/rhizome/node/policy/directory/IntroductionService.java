@@ -12,13 +12,17 @@ import io.rhizome.node.mesh.transport.EnrolledPeerInterceptor;
 import io.rhizome.node.policy.origins.FarEnrollments;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /** Serves {@code rhizome.mesh.v1.IntroductionService}. Verifies signatures, so it may block. */
 final class IntroductionService extends IntroductionServiceGrpc.IntroductionServiceImplBase {
   private final FarEnrollments enrollments;
   private final EnrolledMembers enrolled;
+  private final BooleanSupplier isLeaf;
 
-  IntroductionService(FarEnrollments enrollments, EnrolledMembers enrolled) {
+  IntroductionService(
+      FarEnrollments enrollments, EnrolledMembers enrolled, BooleanSupplier isLeaf) {
+    this.isLeaf = isLeaf;
     this.enrollments = enrollments;
     this.enrolled = enrolled;
   }
@@ -26,7 +30,10 @@ final class IntroductionService extends IntroductionServiceGrpc.IntroductionServ
   @Override
   public void introduce(IntroduceRequest request, StreamObserver<IntroduceResponse> observer) {
     NodeId caller = CallingPeer.KEY.get();
-    if (request.hasOwn() && !enrollments.keptNodes().contains(caller)) {
+    // A leaf that reaches the core has a directory again. If the core kept the enrollments of all
+    // returning leaves, it would send them to each further one.
+    boolean isNeeded = isLeaf.getAsBoolean() || !enrolled.isNode(caller);
+    if (isNeeded && request.hasOwn() && !enrollments.keptNodes().contains(caller)) {
       enrollments.learnCaller(caller, request.getOwn());
     }
     if (!enrolled.isNode(caller)) {
