@@ -150,7 +150,10 @@ final class PeerState {
       }
       return;
     }
-    faults++;
+    // One outage fails every path that calls then try, which is no sign of a recurring fault.
+    if (faults == 0 || findings.get(path) instanceof PathEvidence.Works) {
+      faults++;
+    }
     forget((other, finding) ->
         finding instanceof PathEvidence.Works
             && nowNanos - finding.atNanos() > STALE_NANOS

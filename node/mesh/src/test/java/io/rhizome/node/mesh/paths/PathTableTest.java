@@ -246,6 +246,21 @@ class PathTableTest {
   }
 
   @Test
+  void aMeteredLinkGetsFullProbesOnlyIfAPathFailsAgain() {
+    metered = true;
+    table.onFailed(nowNanos, DIRECT, PathFault.UNREACHABLE);
+    table.onFailed(nowNanos, PeerPath.through(id(2), id(3)), PathFault.UNREACHABLE);
+
+    List<Probe> afterOutage = tick();
+    assertThat(afterOutage).isNotEmpty().noneMatch(Probe::padded);
+
+    afterOutage.forEach(probe -> table.onProbed(nowNanos, probe, null, 0));
+    pass(10);
+    table.onFailed(nowNanos, DIRECT, PathFault.SILENT);
+    assertThat(tick()).isNotEmpty().allMatch(Probe::padded);
+  }
+
+  @Test
   void aLinkThatHasSlowedDownGetsFewAndSmallProbes() {
     answerLate(1_000);
     answerLate(1_000);
