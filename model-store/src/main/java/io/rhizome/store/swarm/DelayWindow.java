@@ -20,6 +20,12 @@ final class DelayWindow {
   private static final int TARGET_BYTES = 3 * 1_500;
   private static final long RANGE_NANOS = 25_000_000L;
 
+  /**
+   * The requests into which a window is split at most. Each costs about 400 bytes, which would add
+   * a tenth to a download over a satellite. A range then takes a sixteenth of the round trip.
+   */
+  private static final int MAX_RANGES = 16;
+
   /** Requests may be this far ahead of their pace, so a fast link needs no timer. */
   private static final long BURST_NANOS = 15_000_000L;
 
@@ -97,7 +103,8 @@ final class DelayWindow {
   /** The size of a request that is short beside the target. Busy nodes get fewer, larger ones. */
   long rangeBytes() {
     long byRate = (long) (rate() * (RANGE_NANOS + earlierExcused) / NANOS_PER_SECOND);
-    return Math.min(Chunker.MAX_BYTES, Math.min(Math.max(byRate, leastRangeBytes()), window / 2));
+    long least = Math.max(leastRangeBytes(), window / MAX_RANGES);
+    return Math.min(Chunker.MAX_BYTES, Math.min(Math.max(byRate, least), window / 2));
   }
 
   /**
