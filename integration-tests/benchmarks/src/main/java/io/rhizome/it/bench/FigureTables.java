@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /**
  * Fills the tables of the manual from the result files.
  *
- * <p>On the page of benchmarks, a block is named after a benchmark. Its table is written by hand,
+ * <p>On the pages of benchmarks, a block is named after a benchmark. Its table is written by hand,
  * with a line for each figure that matters to readers, and only the last column is generated. Two
  * more blocks list the {@link Shortfalls} of all figures, so the choice of lines cannot hide one.
  *
@@ -33,18 +33,38 @@ final class FigureTables {
   private FigureTables() {}
 
   /**
-   * Returns the page of benchmarks with the present values.
+   * Returns the manual's page of benchmarks with the present values.
    *
-   * @throws IOException if the page lacks the block of a result
+   * @param further the page with the blocks that the manual leaves out
+   * @throws IOException if both pages lack the block of a result
    */
-  static String update(String text, Map<String, ResultFile> results) throws IOException {
+  static String update(String text, String further, Map<String, ResultFile> results)
+      throws IOException {
+    List<String> elsewhere = benchmarksOf(further);
+    SortedMap<String, ResultFile> all = new TreeMap<>(results);
+    benchmarksOf(text + further).forEach(name -> all.putIfAbsent(name, ResultFile.NONE));
+    List<String> own = all.keySet().stream().filter(name -> !elsewhere.contains(name)).toList();
+    Shortfalls shortfalls = new Shortfalls(all, elsewhere);
+    return fill(text, own, results)
+        .with("failed gates", shortfalls.failedGates())
+        .with("all rivals", shortfalls.behindRivals())
+        .text();
+  }
+
+  /** Returns the page of further benchmarks with the present values. */
+  static String updateFurther(String text, Map<String, ResultFile> results) throws IOException {
+    return fill(text, benchmarksOf(text), results).text();
+  }
+
+  private static List<String> benchmarksOf(String text) {
+    return new MarkedPage(text).blocks().stream().filter(block -> !block.contains(" ")).toList();
+  }
+
+  private static MarkedPage fill(
+      String text, List<String> benchmarks, Map<String, ResultFile> results) throws IOException {
     MarkedPage page = new MarkedPage(text);
-    Set<String> benchmarks = new LinkedHashSet<>(results.keySet());
-    page.blocks().stream().filter(block -> !block.contains(" ")).forEach(benchmarks::add);
-    SortedMap<String, ResultFile> all = new TreeMap<>();
     for (String benchmark : benchmarks) {
       ResultFile result = results.getOrDefault(benchmark, ResultFile.NONE);
-      all.put(benchmark, result);
       page = page.with(benchmark, render(benchmark, result, page.content(benchmark)));
     }
     if (page.blocks().contains(CURVES)) {
@@ -52,9 +72,7 @@ final class FigureTables {
           results.getOrDefault("reach", ResultFile.NONE).readings("growth");
       page = page.with(CURVES, renderCurves(readings, page.content(CURVES)));
     }
-    return page.with("failed gates", Shortfalls.failedGates(all))
-        .with("all rivals", Shortfalls.behindRivals(all))
-        .text();
+    return page;
   }
 
   /** Returns the page of studies with regenerated tables. */

@@ -9,8 +9,11 @@ import java.util.Map;
 
 /** The pages that follow the published results. */
 final class GeneratedFiles {
-  /** The page with the main figures of each benchmark. */
+  /** The page with the benchmarks that matter most to users. */
   static final String PAGE = "docs/design/benchmarks.md";
+
+  /** The page with all other benchmarks. */
+  static final String FURTHER = "integration-tests/results/README.md";
 
   /** The page with the comparisons in the simulator. */
   static final String STUDIES = "docs/design/studies.md";
@@ -24,11 +27,14 @@ final class GeneratedFiles {
   static Map<Path, String> render(Checkout checkout) throws IOException {
     Map<String, ResultFile> results = ResultFile.readAll(checkout.results());
     Path page = checkout.root().resolve(PAGE);
+    Path further = checkout.root().resolve(FURTHER);
     Path studies = checkout.root().resolve(STUDIES);
     Path readme = checkout.root().resolve(README);
     return Map.of(
         page,
-        FigureTables.update(Files.readString(page), results),
+        FigureTables.update(Files.readString(page), Files.readString(further), results),
+        further,
+        FigureTables.updateFurther(Files.readString(further), results),
         studies,
         FigureTables.updateStudies(Files.readString(studies), results),
         readme,
@@ -42,6 +48,6 @@ final class GeneratedFiles {
     for (Map.Entry<Path, String> file : render(checkout).entrySet()) {
       Files.writeString(file.getKey(), file.getValue());
     }
-    System.out.printf("updated %s, %s and %s from %s%n", PAGE, STUDIES, README, checkout.results());
+    System.out.println("updated " + String.join(", ", PAGE, FURTHER, STUDIES, README));
   }
 }

@@ -8,20 +8,18 @@ import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Generates the lists of failed gates and of figures that are behind a rival, in Markdown. */
-final class Shortfalls {
-  private Shortfalls() {}
-
-  /**
-   * Lists the failed gates, and what has no current measurement.
-   *
-   * @param results all benchmarks by name; {@link ResultFile#NONE} for one without a result
-   */
-  static String failedGates(SortedMap<String, ResultFile> results) {
-    List<String> failed = rows(results, figure -> !figure.passes(), Figure::thresholdText);
+/**
+ * Generates the lists of failed gates and of figures that are behind a rival, in Markdown.
+ *
+ * @param results all benchmarks by name; {@link ResultFile#NONE} for one without a result
+ * @param elsewhere the benchmarks whose tables are on the page {@link GeneratedFiles#FURTHER}
+ */
+record Shortfalls(SortedMap<String, ResultFile> results, List<String> elsewhere) {
+  /** Lists the failed gates, and what has no current measurement. */
+  String failedGates() {
+    List<String> failed = rows(figure -> !figure.passes(), Figure::thresholdText);
     List<String> skipped =
         rows(
-            results,
             figure -> figure.isGate() && figure.form() == Figure.Form.SKIPPED,
             Figure::thresholdText);
     List<String> withoutRun =
@@ -38,17 +36,14 @@ final class Shortfalls {
   }
 
   /** Lists the figures in which a rival did better. */
-  static String behindRivals(SortedMap<String, ResultFile> results) {
-    List<String> behind = rows(results, Figure::isBehind, Figure::rivalName);
+  String behindRivals() {
+    List<String> behind = rows(Figure::isBehind, Figure::rivalName);
     return behind.isEmpty()
         ? "No published figure is behind a rival.\n"
         : table("", behind, "benchmark", "figure", "measured", "behind");
   }
 
-  private static List<String> rows(
-      SortedMap<String, ResultFile> results,
-      Predicate<Figure> listed,
-      Function<Figure, String> lastCell) {
+  private List<String> rows(Predicate<Figure> listed, Function<Figure, String> lastCell) {
     List<String> rows = new ArrayList<>();
     for (Map.Entry<String, ResultFile> result : results.entrySet()) {
       for (Figure figure : result.getValue().figures()) {
@@ -79,8 +74,9 @@ final class Shortfalls {
     return "| " + String.join(" | ", cells) + " |\n";
   }
 
-  private static String link(String benchmark) {
-    return "[" + code(benchmark) + "](#" + benchmark + ")";
+  private String link(String benchmark) {
+    String page = elsewhere.contains(benchmark) ? "../../" + GeneratedFiles.FURTHER : "";
+    return "[%s](%s#%s)".formatted(code(benchmark), page, benchmark);
   }
 
   private static String code(String name) {

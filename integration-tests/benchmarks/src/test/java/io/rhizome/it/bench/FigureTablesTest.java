@@ -36,7 +36,7 @@ class FigureTablesTest {
   }
 
   private String update(String page) throws IOException {
-    return FigureTables.update(page, ResultFile.readAll(results));
+    return FigureTables.update(page, "", ResultFile.readAll(results));
   }
 
   @Test
@@ -172,6 +172,17 @@ class FigureTablesTest {
             "No published gate fails",
             "| `slower` | Time | 1.200, behind |",
             "| `faster` | Cost | 0.500 |");
+  }
+
+  @Test
+  void theManualListsTheShortfallsOfTheFurtherPageToo() throws IOException {
+    write("soak", "abc", Figure.none("lost", 2));
+    String further = "<!-- figures of soak -->\n| `lost` | Lost items | |\n<!-- end of soak -->\n";
+
+    assertThat(FigureTables.update(HOP_PAGE, further, ResultFile.readAll(results)))
+        .contains("| [`soak`](../../integration-tests/results/README.md#soak) | `lost` | 2 |");
+    assertThat(FigureTables.updateFurther(further, ResultFile.readAll(results)))
+        .contains("| `lost` | Lost items | 2, **fails its gate** |");
   }
 
   @Test

@@ -29,7 +29,7 @@ final class SourcesRow implements MeshRow<SourcesRow.Sites> {
   private static final int OLLAMA_PORT = 11_434;
 
   /** Thin enough that the links set the time, and not the processors that five nodes share. */
-  private static final WanLink UPLINK = WanLink.ofMillis(10).withKbit(15_000);
+  private static final WanLink UPLINK = WanLink.ofMillis(10).withKbit(30_000);
 
   /** Nodes 1 to 3 hold the model. Nodes 4 and 5 share the fourth site. */
   record Sites(WanMesh mesh) implements MeshRow.Workload {}
@@ -42,7 +42,7 @@ final class SourcesRow implements MeshRow<SourcesRow.Sites> {
   @Override
   public List<String> method(Scale scale) {
     return """
-    three sites have a model of 145 MB, each behind 15 Mbit/s and 10 ms. A fourth site has a fast
+    three sites have a model of 145 MB, each behind 30 Mbit/s and 10 ms. A fourth site has a fast
     link and two nodes. site_copies: the bytes that enter it while both run `model pull`, headers
     included / the model's. ratio: the time of one `model pull` there / that with one holder left.
     """

@@ -18,7 +18,7 @@ public enum ProblemKind {
       "in the last ten minutes, two machines have run with one node's key, as after a disk was copied"),
   NODE_OUTDATED(
       Severity.CRITICAL,
-      "a node runs a release that [cannot work beside this one](upgrading.md#from-05-or-older), or 0.6 after the upgrade was [finished](upgrading.md#finish-the-upgrade)"),
+      "a node runs a release that [cannot work beside this one](upgrading.md#from-05-or-older), or the previous one after the upgrade was [finished](upgrading.md#finish-the-upgrade)"),
 
   MODEL_DOWN(Severity.CRITICAL, "no node that is up has a model, or its current version"),
   MODEL_SHORT(Severity.WARNING, "a model has fewer copies than its placement asks for"),
@@ -43,7 +43,7 @@ public enum ProblemKind {
       "a model runs on the CPU, because it failed on the node's [GPU](gpus.md#if-a-model-runs-on-the-cpu) or the driver fails; only info if the GPU is not set up or has no room"),
   CONVERSION_OUTDATED(
       Severity.WARNING,
-      "release 0.5 [converted](upgrading.md#from-06-to-07) a model of tables, which refuses the rows that it may answer wrongly; or a stored model has a vectorizer of ASCII words"),
+      "an older release [converted](upgrading.md#from-06-to-07) a model of tables, which refuses the rows that it may answer wrongly; or a stored model has a vectorizer of ASCII words"),
   MODEL_UNTRUSTED(Severity.WARNING, "a revoked operator signed a model of the node"),
 
   ROLLOUT_REVERTED(Severity.WARNING, "a rollout was reverted"),
@@ -57,7 +57,7 @@ public enum ProblemKind {
       "a node cannot get the new release, or the upgrade has long waited for a node"),
   UPGRADE_UNFINISHED(
       Severity.INFO,
-      "every node has left release 0.6, and the upgrade is not [finished](upgrading.md#finish-the-upgrade)"),
+      "every node runs this release, and the upgrade is not [finished](upgrading.md#finish-the-upgrade)"),
 
   CERTIFICATE_EXPIRY(
       Severity.WARNING,

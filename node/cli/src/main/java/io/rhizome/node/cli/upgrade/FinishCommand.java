@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "finish",
     description =
-        "End the upgrade from release 0.6 for good, so that nodes may use the formats of this release. No node can go back afterwards. Safe to rerun.")
+        "End the upgrade from the previous release for good, so that nodes may use the formats of this release. No node can go back afterwards. Safe to rerun.")
 final class FinishCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
