@@ -21,7 +21,7 @@ public interface PolicyWatcher {
   /**
    * Watches the resources of some kinds.
    *
-   * @param changed receives the current policy, initially and after each matching change
+   * @param changed receives the current policy, initially and after matching changes
    * @return an action that cancels the watch
    */
   static Runnable ofKinds(
@@ -29,16 +29,21 @@ public interface PolicyWatcher {
     return store.watch(
         0,
         new PolicyWatcher() {
+          /** A start replays a record for each node of a fleet, and one state covers them all. */
+          private long deliveredVersion;
+
           @Override
           public void onRecord(PolicyRecord record) {
-            if (record.changes().stream().anyMatch(change -> kinds.test(change.key().kind()))) {
-              changed.accept(store.snapshot());
+            if (record.version() > deliveredVersion
+                && record.changes().stream().anyMatch(change -> kinds.test(change.key().kind()))) {
+              onSnapshot(store.snapshot());
             }
           }
 
           @Override
           public void onSnapshot(PolicySnapshot now) {
             changed.accept(now);
+            deliveredVersion = now.version();
           }
         });
   }

@@ -94,6 +94,19 @@ class NodePolicyStoreTest {
   }
 
   @Test
+  void aNewWatcherGetsTheStateOnceHoweverLongItsHistory() {
+    for (int i = 0; i < 5; i++) {
+      write(leader).join();
+    }
+    List<Long> seen = new ArrayList<>();
+
+    PolicyWatcher.ofKinds(leader, any -> true, policy -> seen.add(policy.version()));
+    write(leader).join();
+
+    assertThat(seen).containsExactly(5L, 6L);
+  }
+
+  @Test
   void acknowledgesAWriteOnlyAfterEveryWatcherHasIt() {
     PolicyStore store = store(0);
     CompletableFuture<Long> written = write(store);

@@ -241,6 +241,10 @@ public final class ExcerptIndex {
 
   /** Returns one excerpt for several nodes of a site. It has the certificates of them all. */
   PolicyImage excerptFor(List<NodeId> nodes) {
+    return excerptFor(nodes, whole.records());
+  }
+
+  private PolicyImage excerptFor(List<NodeId> nodes, List<PolicyRecord> history) {
     SortedMap<ResourceKey, Resource> resources = new TreeMap<>(common.snapshot().resources());
     SortedMap<ResourceKey, Origin> origins = new TreeMap<>(common.origins());
     List<ResourceKey> own = new ArrayList<>(bySite.getOrDefault(siteOf(nodes.get(0)), List.of()));
@@ -251,8 +255,13 @@ public final class ExcerptIndex {
     }
     return new PolicyImage(
         new PolicySnapshot(whole.snapshot().version(), resources),
-        whole.records().stream().map(record -> recordFor(nodes, record)).toList(),
+        history.stream().map(record -> recordFor(nodes, record)).toList(),
         origins);
+  }
+
+  /** Returns a node's excerpt without its history, which grows with the fleet. */
+  public PolicyImage stateFor(NodeId node) {
+    return excerptFor(List.of(node), List.of());
   }
 
   /** Returns what a node gets of a record. It never changes the marks; see {@link #withMarks}. */

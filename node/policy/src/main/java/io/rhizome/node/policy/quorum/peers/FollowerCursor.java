@@ -163,7 +163,7 @@ final class FollowerCursor {
     comparedShared = index.shared();
     return compares
         ? Optional.of(
-            FollowPolicyResponse.newBuilder().setDigest(digestOf(index.excerptFor(node))).build())
+            FollowPolicyResponse.newBuilder().setDigest(digestOf(index.stateFor(node))).build())
         : Optional.empty();
   }
 
