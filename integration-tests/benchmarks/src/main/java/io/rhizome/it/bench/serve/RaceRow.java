@@ -8,10 +8,12 @@ import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
+import org.awaitility.Awaitility;
 
 /**
  * The node and the scripts take turns under one load.
@@ -97,6 +99,8 @@ record RaceRow(
       measure(script, PAUSE_MILLIS);
       scripts.add(script);
     }
+    // A node that is idle for a second warms itself up, which would slow the scripts' turns.
+    Awaitility.await().atMost(Duration.ofMinutes(6)).until(() -> pause(2_000) < 200);
     for (int round = 0; round < rounds(scale); round++) {
       node.turns().add(takeTurn(node, turnMillis(scale)));
       for (Server script : scripts) {
@@ -136,6 +140,18 @@ record RaceRow(
             : input.toScript(port, model, mesh.files(), seed),
         RaceInput.DOCUMENT.toNode(port, model, mesh.files(), seed),
         new ArrayList<>());
+  }
+
+  /** Returns the milliseconds of CPU time that the servers use in a pause. */
+  private static long pause(int millis) throws InterruptedException {
+    List<ProcessHandle> servers = ProcessHandle.current().descendants().toList();
+    long before = servers.stream().mapToLong(RaceRow::cpuMillis).sum();
+    Thread.sleep(millis);
+    return servers.stream().mapToLong(RaceRow::cpuMillis).sum() - before;
+  }
+
+  private static long cpuMillis(ProcessHandle process) {
+    return process.info().totalCpuDuration().orElse(Duration.ZERO).toMillis();
   }
 
   private Turn takeTurn(Server server, int millis) throws IOException, InterruptedException {

@@ -53,9 +53,9 @@ public final class ServeBench extends MeshBenchmark<MeshRow.Mesh> {
   protected List<String> introduction() {
     return """
     From photo to int8, one node and FastAPI scripts take turns over HTTP, all with their defaults.
-    A turn's time is its length over its answers. ratio: the node's median over that of the faster
-    script. wrong: 1 if the node's answer differs from that of the script with 32 bits. The rows
-    after first use gRPC.
+    Turns begin once all are idle. A turn's time is its length over its answers. ratio: the node's
+    median over that of the faster script. wrong: 1 if the node's answer differs from that of the
+    script with 32 bits. The rows after first use gRPC.
     """
         .lines()
         .toList();
