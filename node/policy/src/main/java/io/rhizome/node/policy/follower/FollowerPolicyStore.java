@@ -318,10 +318,10 @@ public final class FollowerPolicyStore implements PolicyStore {
   public void onNewVoters(List<NodeId> only) {
     post(() -> {
       voters(only);
-      Stream following = stream;
-      if (following != null) {
-        following.end("a newer epoch replaced the voters");
+      if (stream != null) {
+        stream.end("a newer epoch replaced the voters");
       }
+      following.hasten(nanoTime.getAsLong());
     });
   }
 
@@ -717,7 +717,9 @@ public final class FollowerPolicyStore implements PolicyStore {
       stopStream();
       openStream(stream.voter);
     }
-    if (stream != null) {
+    if (stream == null) {
+      following.hasten(nanoTime.getAsLong());
+    } else {
       stream.onWritten();
     }
     saveWritten(image());

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>waiting</td><td>tick, due, a voter is known</td><td>following that one</td></tr>
  * <tr><td>following</td><td>progress</td><td>following; the next wait is the shortest again</td></tr>
  * <tr><td>following</td><td>its voter stays without a majority, and others are known</td><td>the driver ends the stream; the next voter gets twice the time</td></tr>
- * <tr><td>following</td><td>end</td><td>waiting; the next voter in turn, each wait twice as long</td></tr>
+ * <tr><td>following</td><td>end</td><td>waiting; the next voter in turn, and after each round of all voters a wait that is twice as long</td></tr>
+ * <tr><td>waiting</td><td>news of a voter</td><td>waiting; due at once, unless policy was refused</td></tr>
  * </table>
  *
  * <p>Not thread-safe.
@@ -41,6 +42,7 @@ final class FollowerState {
   private List<NodeId> voters = List.of();
   private @Nullable NodeId self;
   private int turn;
+  private int endsInRound;
   private boolean following;
   private long dueNanos;
   private long waitNanos = WAIT_NANOS.first();
@@ -122,8 +124,21 @@ final class FollowerState {
     following = false;
     leaveNanos = OptionalLong.empty();
     turn = (turn + 1) & Integer.MAX_VALUE;
-    dueNanos = nowNanos + waitNanos / 2 + random.nextLong(waitNanos / 2 + 1);
-    waitNanos = WAIT_NANOS.next(waitNanos);
+    long nanos = WAIT_NANOS.first();
+    if (++endsInRound >= voters.size() || refusedNanos > 0) {
+      endsInRound = 0;
+      nanos = waitNanos;
+      waitNanos = WAIT_NANOS.next(waitNanos);
+    }
+    dueNanos = nowNanos + nanos / 2 + random.nextLong(nanos / 2 + 1);
+  }
+
+  /** Begins a round of the voters at once, because there is news that one of them answers. */
+  void hasten(long nowNanos) {
+    if (refusedNanos == 0) {
+      endsInRound = 0;
+      dueNanos = nowNanos;
+    }
   }
 
   /** Returns the voter to connect to, if a connection is due. */

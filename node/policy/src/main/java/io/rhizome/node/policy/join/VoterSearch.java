@@ -59,7 +59,7 @@ public final class VoterSearch {
   private static final StateFormat<SignedVoterListSet> FILE =
       StateFormat.fetched(NodeFiles.codecOf(SignedVoterListSet.parser()));
 
-  /** Longer than an election, and than a follower takes to find a voter that it knows. */
+  /** Longer than an election, and than a follower takes to try each voter that it knows. */
   private static final long OVERDUE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final Backoff PAUSE_NANOS =

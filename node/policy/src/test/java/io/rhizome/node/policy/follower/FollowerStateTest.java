@@ -82,6 +82,25 @@ class FollowerStateTest {
   }
 
   @Test
+  void triesAllVotersQuicklyAfterEachLongWaitAndAtOnceOnNews() {
+    following.onVoters(List.of(A, B));
+    long now = 0;
+    for (int round = 0; round < 10; round++) {
+      now += FollowerState.WAIT_NANOS.longest();
+      assertThat(following.onTick(now)).isPresent();
+      following.onEnd(now);
+      now += FollowerState.WAIT_NANOS.first();
+      assertThat(following.onTick(now)).isPresent();
+      following.onEnd(now);
+    }
+    assertThat(following.onTick(now + FollowerState.WAIT_NANOS.first())).isEmpty();
+
+    following.hasten(now);
+
+    assertThat(following.onTick(now)).isPresent();
+  }
+
+  @Test
   void backsOffUpToALimitAndResetsAfterProgress() {
     following.onVoters(List.of(A));
     long now = 0;
