@@ -20,10 +20,13 @@ final class SiteTurn {
   /** The time in which gossip tells of a copy that has just ended. */
   static final long GOSSIP_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A node may only claim to fetch. It gets the time that 8 Mbit/s need, up to a limit. */
-  private static final long NANOS_PER_BYTE = 1_000;
+  /**
+   * A node may only claim to fetch. It gets the time that 250 kbit/s need, up to a limit, because a
+   * second copy hurts most on a thin link. An honest node says when its copy has failed.
+   */
+  private static final long NANOS_PER_BYTE = 32_000;
 
-  private static final long MAX_WAIT_NANOS = TimeUnit.HOURS.toNanos(1);
+  private static final long MAX_WAIT_NANOS = TimeUnit.DAYS.toNanos(1);
 
   private final NodeId self;
   private final long limitAt;

@@ -73,8 +73,8 @@ class SiteTurnTest {
   @Test
   void aNodeThatNeverFinishesDelaysTheCopyOnlyUpToALimit() {
     Map<NodeId, Stage> claim = Map.of(LOWER, Stage.FETCHING);
-    assertThat(waits(turn, 109 * SECOND, claim)).isTrue();
-    assertThat(waits(turn, 110 * SECOND, claim)).isFalse();
-    assertThat(waits(new SiteTurn(SELF, 1L << 58, 0), 3_610 * SECOND, claim)).isFalse();
+    assertThat(waits(turn, 3_209 * SECOND, claim)).isTrue();
+    assertThat(waits(turn, 3_210 * SECOND, claim)).isFalse();
+    assertThat(waits(new SiteTurn(SELF, 1L << 58, 0), 86_410 * SECOND, claim)).isFalse();
   }
 }
