@@ -21,8 +21,9 @@ final class DelayWindow {
   private static final long RANGE_NANOS = 25_000_000L;
 
   /**
-   * The requests into which a window is split at most. Each costs about 400 bytes, which would add
-   * a tenth to a download over a satellite. A range then takes a sixteenth of the round trip.
+   * The ranges into which a window is split at most, before they are rounded down to blocks. Each
+   * request costs about 400 bytes, which would add a tenth to a download over a fast satellite
+   * link. A range then takes a sixteenth of the round trip.
    */
   private static final int MAX_RANGES = 16;
 

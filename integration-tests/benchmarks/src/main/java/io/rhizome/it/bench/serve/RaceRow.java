@@ -100,7 +100,7 @@ record RaceRow(
       scripts.add(script);
     }
     // A node that is idle for a second warms itself up, which would slow the scripts' turns.
-    Awaitility.await().atMost(Duration.ofMinutes(6)).until(() -> pause(2_000) < 200);
+    Awaitility.await("idle servers").atMost(Duration.ofMinutes(6)).until(() -> pause(2_000) < 200);
     for (int round = 0; round < rounds(scale); round++) {
       node.turns().add(takeTurn(node, turnMillis(scale)));
       for (Server script : scripts) {
