@@ -33,6 +33,8 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
           // NettyServerHandler does so for each client that leaves before its answer is written.
           Map.entry("io.grpc.netty.NettyServerHandler", Level.ERROR),
           Map.entry("io.atomix", Level.WARN),
+          // Without a majority, FollowerRole warns of each failed poll, several times a second.
+          Map.entry("io.atomix.protocols.raft.roles.FollowerRole", Level.ERROR),
           // Atomix logs each change of role under the name of Voter's subclass of its context.
           Map.entry("io.rhizome.node.policy.raft.Voter$1", Level.WARN),
           // JmDNS logs stack traces if multicast is blocked. LanDiscovery says that once.
