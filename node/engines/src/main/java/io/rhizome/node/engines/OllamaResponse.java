@@ -100,7 +100,7 @@ final class OllamaResponse implements EngineConnection.Receiver {
 
   @Override
   public void onUnsent(Throwable cause) {
-    fail("Ollama is not reachable; see `rhizome engine ls`");
+    fail("Ollama is not reachable; start it, or see `rhizome engine ls --on NODE` for its node");
   }
 
   @Override

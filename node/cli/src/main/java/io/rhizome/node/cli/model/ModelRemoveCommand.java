@@ -16,7 +16,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** {@code rhizome model rm}: deletes a model's files from a node. */
-@Command(name = "rm", description = "Delete a model's files from a node that does not serve it.")
+@Command(
+    name = "rm",
+    description =
+        "Delete a model's files from a node that does not serve it. Deletes a model of the node's Ollama even if it is served.")
 public final class ModelRemoveCommand extends ModelVersionsCommand {
   @Mixin EffectsQuestion question = new EffectsQuestion();
 
