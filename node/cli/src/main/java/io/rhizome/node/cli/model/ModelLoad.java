@@ -51,10 +51,7 @@ public record ModelLoad(CommandSpec spec, LoadModelRequest request, boolean json
       }
       if (step.getStage().equals(FETCHING)) {
         display.show(
-            step.getBytesDone(),
-            step.getBytesTotal(),
-            step.getBytesFetched(),
-            peers(step.getPeers()));
+            step.getBytesDone(), step.getBytesTotal(), step.getBytesFetched(), peers(step));
       }
       String line = prefix + line(step, client);
       if (!line.equals(last)) {
@@ -75,7 +72,15 @@ public record ModelLoad(CommandSpec spec, LoadModelRequest request, boolean json
     return stage;
   }
 
-  private static String peers(int count) {
-    return count == 0 ? "" : count == 1 ? ", from 1 peer" : ", from " + count + " peers";
+  /** Says where the bytes come from, so that a copy whose holders are gone does not look busy. */
+  static String peers(LoadModelProgress step) {
+    // A pull from Ollama's registry has no manifest, and needs no peer.
+    boolean needsPeer =
+        step.getBytesDone() < step.getBytesTotal() && !step.getManifestId().equals(NO_MANIFEST);
+    return switch (step.getPeers()) {
+      case 0 -> needsPeer ? ", no peer is sending" : "";
+      case 1 -> ", from 1 peer";
+      default -> ", from " + step.getPeers() + " peers";
+    };
   }
 }
