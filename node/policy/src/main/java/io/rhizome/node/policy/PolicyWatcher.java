@@ -29,7 +29,7 @@ public interface PolicyWatcher {
     return store.watch(
         0,
         new PolicyWatcher() {
-          /** A start replays a record for each node of a fleet, and one state covers them all. */
+          // A start replays a record for each node of a fleet, and one state covers them all.
           private long deliveredVersion;
 
           @Override
