@@ -49,6 +49,12 @@ public final class Replacements implements Activity {
   /** The latest version whose pushes were both acknowledged. */
   private int version = 1;
 
+  /**
+   * The latest acknowledged version of the linear model. Pushed again at other nodes, it would have
+   * several pinned copies, and only a rollout could replace it.
+   */
+  private int linearVersion;
+
   /** The engine with other weights, until it is removed again. */
   private Optional<Attached> impostor = Optional.empty();
 
@@ -82,7 +88,11 @@ public final class Replacements implements Activity {
   private boolean push(int next, MeshNode via) throws IOException {
     linear.onPushBegun(next);
     shared.onPushBegun(next);
-    return model(next).push(stage, via, "--model-version=" + next).succeeded()
+    if (linearVersion < next
+        && model(next).push(stage, via, "--model-version=" + next).succeeded()) {
+      linearVersion = next;
+    }
+    return linearVersion == next
         && SharedModel.push(stage, SHARED, next, SERVICE_MILLIS).succeeded();
   }
 
